@@ -9,7 +9,7 @@ extension ArchiveScripts {
     /// - ARGV: prefix; the arguments of `admit`; 1 if the archive is about to get items.
     /// - Returns: the time, and that of the record, in ms; nothing if the store has another archive.
     static let begin: RedisScript = RedisScript(
-        name: "agent.archive.begin",
+        ofRuns: "agent.archive.begin",
         prelude + """
             if not admit(ARGV[2], ARGV[3], ARGV[4]) then return end
             if ARGV[5] == '1' then call('HSETNX', archive, 'moved', '1') end
@@ -22,7 +22,7 @@ extension ArchiveScripts {
     /// - ARGV: prefix; the lease in ms.
     /// - Returns: 1 if the caller has got it, else 0.
     static let lease: RedisScript = RedisScript(
-        name: "agent.archive.lease",
+        ofRuns: "agent.archive.lease",
         prelude + "return call('SET', archive .. ':mover', '', 'NX', 'PX', ARGV[2]) and 1 or 0")
 
     /// Announces a commit.
@@ -32,7 +32,7 @@ extension ArchiveScripts {
     /// - Returns: the confirmed mark, and the intents, of which the new one is the last; nothing on another server.
     /// Atomic: no copy of the store knows a mark without the state that its commit writes.
     static let intend: RedisScript = RedisScript(
-        name: "agent.archive.intend",
+        ofRuns: "agent.archive.intend",
         prelude + """
             local now = archiveRecord()
             if now[#now] ~= ARGV[2] or not now[1] then return end
@@ -50,7 +50,7 @@ extension ArchiveScripts {
     /// - ARGV: prefix; its mark.
     /// - Returns: nothing.
     static let withdraw: RedisScript = RedisScript(
-        name: "agent.archive.withdraw",
+        ofRuns: "agent.archive.withdraw",
         prelude + """
             local intents = string.gsub(field(archive, 'intents'), '(%S+) ', { [ARGV[2]] = '' })
             call('HSET', archive, 'intents', intents)
@@ -62,7 +62,7 @@ extension ArchiveScripts {
     /// - ARGV: prefix; the time before which all ended runs were seen (ms), or an item as `KIND NAME` and the reason.
     /// - Returns: nothing.
     static let note: RedisScript = RedisScript(
-        name: "agent.archive.note",
+        ofRuns: "agent.archive.note",
         prelude + """
             if ARGV[3] then
               call('HSET', archive .. ':stuck', ARGV[2], ARGV[3])
@@ -78,7 +78,7 @@ extension ArchiveScripts {
     /// - Returns: 1 if the store had an archive.
     /// Atomic: a process that still has the URL cannot record the archive again.
     static let detach: RedisScript = RedisScript(
-        name: "agent.archive.detach",
+        ofRuns: "agent.archive.detach",
         prelude + """
             if call('HEXISTS', archive, 'id') == 0 then return 0 end
             call('HSET', archive, 'detached', field(archive, 'id'))
@@ -94,7 +94,7 @@ extension ArchiveScripts {
     /// - ARGV: prefix; the arguments of `admit`; the mark; its token; 1 if the archive had rows that were unknown here.
     /// - Returns: 1; nothing on another server than that of `admit`.
     static let attach: RedisScript = RedisScript(
-        name: "agent.archive.attach",
+        ofRuns: "agent.archive.attach",
         prelude + """
             local now = archiveRecord()
             if now[#now] ~= ARGV[3] then return end
@@ -120,7 +120,7 @@ extension ArchiveScripts {
     /// - Returns: the kinds of the items that the store had.
     /// Atomic: a run that waits for one of these runs, or for its thread, finds the archive's state when it is woken.
     static let supersede: RedisScript = RedisScript(
-        name: "agent.archive.supersede",
+        ofRuns: "agent.archive.supersede",
         ArchiveGate.lua + OwnerScripts.lua + RunLua.stop + RunIndexScript.entries + releaseLua + """
             local function dropRun(id)
               if live(id) then

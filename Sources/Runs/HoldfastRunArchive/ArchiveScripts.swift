@@ -6,7 +6,7 @@ import HoldfastValues
 ///
 /// An item travels as MessagePack, in the form in which Redis returns its keys. Its head has its name, its hash, and
 /// for a run its entry in the index and the checkpoints that it has used. Chunks have the other keys.
-enum ArchiveScripts {
+package enum ArchiveScripts {
     /// The most bytes that one call reads. A single item may be larger.
     private static let batchBytes: Int = 8 << 20
     private static let chunkBytes: Int = 128 << 10
@@ -28,7 +28,7 @@ enum ArchiveScripts {
     ///   the commit began, because the archive may have lost this one in between.
     /// - `headOf(kind, name)`: the head of an item.
     static let prelude: String =
-        ArchiveGate.lua + Lua.prelude + RunField.lua + RunIndexScript.entries + releaseLua + """
+        ArchiveGate.lua + Lua.prelude.source + RunField.lua + RunIndexScript.entries + releaseLua + """
             -- A full store refuses only a script whose first write may need memory, and moving items frees memory.
             call('DEL', archive .. ':nothing')
             local MS = SEC * 1000 + math.floor(USEC / 1000)
@@ -113,7 +113,7 @@ enum ArchiveScripts {
     ///   or the text of an error.
     /// Atomic: an item is read as it was at one moment.
     static let snapshot: RedisScript = RedisScript(
-        name: "agent.archive.snapshot",
+        ofRuns: "agent.archive.snapshot",
         prelude + rules + """
             if field(archive, 'id') ~= ARGV[2] then return redis.error_reply('ERR the store has another archive') end
             local kind, cutoff, source, bytes = ARGV[3], tonumber(ARGV[4]), ARGV[5], 0
@@ -194,7 +194,7 @@ enum ArchiveScripts {
     /// - Returns: the names of the deleted items; nothing if the commit cannot be confirmed.
     /// Atomic: a run that is resumed at the same time either stays, or is restored for that.
     static let evict: RedisScript = RedisScript(
-        name: "agent.archive.evict",
+        ofRuns: "agent.archive.evict",
         prelude + rules + """
             if not confirm(ARGV[2], ARGV[3]) then return end
             local kind, gone = ARGV[4], {}
@@ -237,7 +237,7 @@ enum ArchiveScripts {
     /// - Returns: nothing. The caller asks again.
     /// Atomic: an item that was deleted, or restored and moved again, since the question does not come back.
     static let restore: RedisScript = RedisScript(
-        name: "agent.archive.restore",
+        ofRuns: "agent.archive.restore",
         prelude + """
             local kind, name = ARGV[2], ARGV[3]
             local question = missing(kind, name)
@@ -288,7 +288,7 @@ enum ArchiveScripts {
     /// - Returns: 1; nothing if the commit cannot be confirmed.
     /// Atomic: a later tombstone of the same name stays.
     static let settle: RedisScript = RedisScript(
-        name: "agent.archive.settle",
+        ofRuns: "agent.archive.settle",
         prelude + """
             if not confirm(ARGV[2], ARGV[3]) then return end
             local kind = ARGV[4]
@@ -309,7 +309,7 @@ enum ArchiveScripts {
     ///   the default retention, or ''.
     /// - Returns: nothing.
     static let offer: RedisScript = RedisScript(
-        name: "agent.archive.offer",
+        ofRuns: "agent.archive.offer",
         prelude + """
             for at = 2, #ARGV, 3 do
               local name, keys = ARGV[at], keysOf('map', ARGV[at])

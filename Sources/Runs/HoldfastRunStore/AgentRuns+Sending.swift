@@ -110,7 +110,7 @@ extension AgentRuns {
     ///   `framework` it is an agent of a framework; `new` it has not begun, and may be one.
     /// Atomic: either the run gets the event once, or the caller learns that it was too late.
     static let sendScript: RedisScript = RedisScript(
-        name: "agent.send",
+        ofRuns: "agent.send",
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + """
             local question = missingChain(ARGV[2])
             if question then return question end

@@ -65,7 +65,7 @@ extension RunStore {
     ///   holds the clock; the queues that have due jobs.
     /// Atomic: no job begins between the look and the jump, so no lease expires by it.
     static let jumpScript: RedisScript = RedisScript(
-        name: "agent.jump",
+        ofRuns: "agent.jump",
         RunLua.prelude + """
             local limit, ignored = tonumber(ARGV[2]), {}
             for _, question in ipairs(limit and {} or call('ZRANGE', P .. ':hf:approvals', 0, -1)) do
@@ -87,7 +87,7 @@ extension RunStore {
             end
             for queue in each('queue') do
               local home = string.match(queue, '^(.*)%.callbacks$') or queue
-              if not limit or call('EXISTS', P .. ':workers:' .. queue, P .. ':workers:' .. home) > 0 then busy = 1 end
+              if not limit or call('EXISTS', $key.queueWorkers(queue), $key.queueWorkers(home)) > 0 then busy = 1 end
             end
             for _, key in each('scheduled') do
               local jobs = call('ZRANGE', key, 0, -1, 'WITHSCORES')
@@ -96,14 +96,14 @@ extension RunStore {
               end
             end
             -- A schedule has no last time, so it stops the clock only on the way to something else.
-            local tick = (first or limit) and call('ZRANGE', P .. ':hf:cron:next', 0, 0, 'WITHSCORES')[2]
+            local tick = (first or limit) and call('ZRANGE', $key.cronTimes, 0, 0, 'WITHSCORES')[2]
             if tick then first = math.min(first or math.huge, tonumber(tick)) end
             if busy == 0 then
               -- Scores are rounded to milliseconds.
               leap = first and math.max(0, math.ceil((first - NOW) * 1000000) + 1000) or limit or 0
               leap = math.min(leap, limit or leap)
             end
-            local all = leap > 0 and call('INCRBY', P .. ':hf:skipped', int(leap)) or call('GET', P .. ':hf:skipped')
+            local all = leap > 0 and call('INCRBY', $key.skipped, int(leap)) or call('GET', $key.skipped)
             local reply = { tonumber(all) or 0, leap, busy }
             for queue, key in each('scheduled') do
               if call('ZCOUNT', key, '-inf', NOW + leap / 1000000) > 0 then reply[#reply + 1] = queue end

@@ -78,7 +78,7 @@ extension AgentRuns {
     /// - Returns: the recipient, or ''.
     /// Atomic: of two senders that replace the same recipient, both learn the first one's choice.
     static let recipientScript: RedisScript = RedisScript(
-        name: "agent.recipient",
+        ofRuns: "agent.recipient",
         RunLua.prelude + """
             local key = P .. ':hf:recipient:' .. ARGV[2]
             local known = call('GET', key) or ''

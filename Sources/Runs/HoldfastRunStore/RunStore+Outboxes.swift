@@ -35,7 +35,7 @@ extension RunStore {
     /// - Returns: the mark afterwards.
     /// Atomic: a store that was restored since the relay has looked keeps its earlier mark.
     static let markScript = RedisScript(
-        name: "agent.outbox.mark",
+        ofRuns: "agent.outbox.mark",
         """
         local key = ARGV[1] .. ':hf:outbox:marks'
         local mark = redis.call('HGET', key, ARGV[2]) or '0'

@@ -107,7 +107,7 @@ extension TestCluster {
 
     /// Saves the test the wait until the leases of the crashed worker expire.
     private func endLeases() async throws {
-        let pattern = RedisArgument("\(runs.keys.prefix):lease:*")
+        let pattern = RedisArgument(runs.keys.key(.registry, RQKeys.Registry.leases.rawValue, "*"))
         for key in try await store.send(RedisCommand("KEYS", pattern)).array?.compactMap(\.text) ?? [] {
             let leases = RedisArgument(key)
             _ = try await store.send(RedisCommand("ZUNIONSTORE", leases, 1, leases, "WEIGHTS", "0.5"))

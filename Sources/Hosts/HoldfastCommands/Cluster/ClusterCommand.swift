@@ -18,7 +18,8 @@ struct ClusterCommand: AsyncParsableCommand {
             """,
         subcommands: [
             ClusterUp.self, ClusterInit.self, ClusterStatusCommand.self, ClusterDoctor.self, ClusterAdmit.self,
-            ClusterMove.self, ClusterMigrate.self, ClusterDown.self, ClusterPostgres.self, ClusterKeep.self,
+            ClusterMove.self, ClusterMigrate.self, ClusterDown.self, ClusterPostgres.self, ClusterScript.self,
+            ClusterKeep.self,
         ])
 }
 

@@ -38,7 +38,7 @@ struct RashAdmission: Sendable {
         }
         guard let known, let maximum = Int64(known.maximum) else { return }
         for node in blank {
-            // Floor and high-water mark 0, the maximum TTL, and who may vote: see LockScripts.checkVote.
+            // Floor and high-water mark 0, the maximum TTL, and who may vote: see Vote.
             let zero = String(repeating: "0", count: 16)
             let limit = String(repeating: "0", count: max(0, 12 - "\(maximum)".count)) + "\(maximum)"
             let vote = "\(zero) \(zero) \(limit) \(node.runID)"

@@ -125,15 +125,24 @@ public struct CronScheduler: Sendable {
         let job = JobID(unchecked: "\(entry.name)-\(CronTable.seconds(due))")
         let postponed: WallTime? = entry.schedule.postponed(due).flatMap { $0 > now ? $0 : nil }
         let next = CronTable.seconds(postponed ?? entry.schedule.next(after: max(due, now)))
-        var arguments = [table.keys.prefix, entry.name, entry.json, CronTable.seconds(due), next, entry.queue.text]
-        arguments += [postponed == nil ? job.text : "", entry.placement] + entry.fields.flatMap { $0 }
-        let call = arguments.map { RedisArgument($0) }
+        let arguments = JobScripts.CronTick.arguments {
+            switch $0 {
+            case .name: RedisArgument(entry.name)
+            case .entry: RedisArgument(entry.json)
+            case .due: RedisArgument(CronTable.seconds(due))
+            case .next: RedisArgument(next)
+            case .queue: RedisArgument(entry.queue.text)
+            case .job: RedisArgument(postponed == nil ? job.text : "")
+            case .placement: RedisArgument(entry.placement)
+            }
+        }
+        let call = [RedisArgument(table.keys.prefix)] + arguments + entry.fields.joined().map { RedisArgument($0) }
         let reply = try await JobsError.wrapping { () async throws(RedisError) in
             try await table.client.run(JobScripts.cronTick, keys: [], arguments: call)
         }
-        switch reply.text {
-        case "enqueued": note(.enqueued(entry: entry.name, job: job, due: due))
-        case "live": note(.skipped(entry: entry.name, due: due))
+        switch JobReply(reply) {
+        case .enqueued: note(.enqueued(entry: entry.name, job: job, due: due))
+        case .live: note(.skipped(entry: entry.name, due: due))
         default: break
         }
     }

@@ -54,11 +54,17 @@ public struct CronTable: Sendable {
         guard let entry = try await definition(of: name) else { return false }
         return try await partitions.concurrentMap { part throws(JobsError) in
             let due: String = Self.seconds(entry.schedule.next(after: try await part.cronTime()))
-            let arguments: [RedisArgument] = [part.keys.prefix, name, isPaused ? "1" : "0", due].map {
-                RedisArgument($0)
+            let arguments = JobScripts.CronPause.arguments {
+                switch $0 {
+                case .name: RedisArgument(name)
+                case .pauses: isPaused ? 1 : 0
+                case .due: RedisArgument(due)
+                }
             }
             return try await JobsError.wrapping { () async throws(RedisError) in
-                try await part.client.run(JobScripts.cronPause, keys: [], arguments: arguments, idempotent: true)
+                try await part.client.run(
+                    JobScripts.cronPause, keys: [], arguments: [RedisArgument(part.keys.prefix)] + arguments,
+                    idempotent: true)
             }.integer == 1
         }.contains(true)
     }
@@ -92,7 +98,7 @@ public struct CronTable: Sendable {
         -> [RedisReply]
     {
         try await partitions.concurrentMap { part throws(JobsError) in
-            try await part.send(command(RedisArgument("\(part.keys.prefix):hf:cron")))
+            try await part.send(command(RedisArgument(part.keys.key(.cron))))
         }
     }
 
@@ -114,13 +120,17 @@ extension JobPartition {
 
     fileprivate func define(_ entry: CronEntry, json: [UInt8]) async throws(JobsError) {
         let due = entry.schedule.next(after: try await cronTime())
+        let arguments = JobScripts.CronDefine.arguments {
+            switch $0 {
+            case .name: RedisArgument(entry.name)
+            case .entry: RedisArgument(json)
+            case .due: RedisArgument(CronTable.seconds(due))
+            case .mostEntries: RedisArgument(CronTable.maximumEntries)
+            }
+        }
         let reply = try await JobsError.wrapping { () async throws(RedisError) in
             try await client.run(
-                JobScripts.cronDefine, keys: [],
-                arguments: [
-                    RedisArgument(keys.prefix), RedisArgument(entry.name), RedisArgument(json),
-                    RedisArgument(CronTable.seconds(due)), RedisArgument(CronTable.maximumEntries),
-                ], idempotent: true)
+                JobScripts.cronDefine, keys: [], arguments: [RedisArgument(keys.prefix)] + arguments, idempotent: true)
         }
         guard reply.integer == 1 else {
             throw JobsError(.invalid, "the table is full with \(CronTable.maximumEntries) cron entries: remove some")
@@ -138,20 +148,20 @@ extension JobPartition {
     fileprivate func entries() async throws(JobsError) -> [StoredCronEntry] {
         var entries: [String: StoredCronEntry] = [:]
         let paused: Set<String> = Set(
-            try await send(RedisCommand("SMEMBERS", RedisArgument("\(keys.prefix):hf:cron:paused"))).array?
+            try await send(RedisCommand("SMEMBERS", RedisArgument(keys.key(.cronPaused)))).array?
                 .compactMap(\.text) ?? [])
         var cursor = "0"
         repeat {
             let reply = try await send(
-                RedisCommand("HSCAN", RedisArgument("\(keys.prefix):hf:cron"), RedisArgument(cursor), "COUNT", 500))
+                RedisCommand("HSCAN", RedisArgument(keys.key(.cron)), RedisArgument(cursor), "COUNT", 500))
             guard let parts = reply.array, parts.count == 2, let next = parts[0].text else {
                 throw JobsError(.unreadable, "HSCAN answered \(reply)")
             }
             cursor = next
             let page = HashFields.read(parts[1]).mapValues { String(decoding: $0, as: UTF8.self) }
             let names = Array(page.keys)
-            let due = try await times("\(keys.prefix):hf:cron:next", names)
-            let last = try await times("\(keys.prefix):cron_jobs", names)
+            let due = try await times(keys.key(.cronTimes), names)
+            let last = try await times(keys.key(.cronJobs), names)
             for (index, name) in names.enumerated() {
                 entries[name] = try StoredCronEntry(
                     name: name, json: page[name] ?? "", due: due[index], lastEnqueued: last[index])

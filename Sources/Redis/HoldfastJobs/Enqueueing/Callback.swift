@@ -20,8 +20,8 @@ public struct Callback: Sendable, Hashable, ExpressibleByStringLiteral {
         try JobPayload.validate(function: function)
         guard timeout > .zero else { throw JobsError(.invalid, "a callback's timeout must be longer than zero") }
         return [
-            JobField("\(kind)_callback_name", function),
-            JobField("\(kind)_callback_timeout", String(timeout.secondsRoundedUp)),
+            JobField(kind + JobRecord.Field.callbackName, function),
+            JobField(kind + JobRecord.Field.callbackTimeout, String(timeout.secondsRoundedUp)),
         ]
     }
 }

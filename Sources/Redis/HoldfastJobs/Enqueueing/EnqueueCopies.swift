@@ -25,7 +25,7 @@ struct EnqueueCopies {
             section.jobs.count >= Self.fewest,
             max(section.jobs[0].call.count, section.jobs[0].description.utf8.count) <= Self.largest
         else { return nil }
-        let records = Array("\(prefix):job:".utf8)
+        let records = Array((prefix + JobKey.job.text([])).utf8)
         var arguments = RedisArguments()
         arguments.append(prefix)
         arguments.append(queue.text)
@@ -42,9 +42,9 @@ struct EnqueueCopies {
             transaction.append("COPY", arguments)
             arguments.removeAll()
             arguments.append(records, job.id.text)
-            arguments.append("data")
+            arguments.append(JobRecord.Field.data.rawValue)
             arguments.append(job.call)
-            arguments.append("description")
+            arguments.append(JobRecord.Field.description.rawValue)
             arguments.append(job.description)
             transaction.append("HSET", arguments)
             line.append(job.id.text)

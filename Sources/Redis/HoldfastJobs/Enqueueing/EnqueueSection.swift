@@ -57,14 +57,22 @@ struct EnqueueSection {
 
     /// - Parameter jobs: The jobs of this section to append.
     func append(_ jobs: ArraySlice<Job>, to arguments: inout RedisArguments) {
-        arguments.append(placement)
-        arguments.append(jobs.count)
-        arguments.append(shared.count)
+        for parameter in JobScripts.SectionHead.allCases {
+            switch parameter {
+            case .placement: arguments.append(placement)
+            case .jobs: arguments.append(jobs.count)
+            case .sharedArguments: arguments.append(shared.count)
+            }
+        }
         arguments.append(contentsOf: shared)
         for job in jobs {
-            arguments.append(job.id.text)
-            arguments.append(job.call)
-            arguments.append(job.description)
+            for parameter in JobScripts.SectionJob.allCases {
+                switch parameter {
+                case .id: arguments.append(job.id.text)
+                case .data: arguments.append(job.call)
+                case .description: arguments.append(job.description)
+                }
+            }
         }
     }
 }

@@ -164,7 +164,7 @@ extension JobPartition {
         var states: [(JobID, JobStatus)] = []
         var gone: [RedisArgument] = []
         let statuses: [JobStatus?] = try await client.statuses(of: ids.map(\.text), keys)
-        for ((id, status), fields) in zip(zip(ids, statuses), try await client.fields(["status"], of: ids, keys)) {
+        for ((id, status), fields) in zip(zip(ids, statuses), try await client.fields([.status], of: ids, keys)) {
             if fields != nil {
                 states.append((id, status ?? .created))
             } else {

@@ -64,29 +64,29 @@ public struct JobLimit: Sendable, Hashable {
     /// - Throws: ``JobsError`` with `invalid`.
     func fields() throws(JobsError) -> [JobField] {
         try validate()
-        var fields = [JobField("rate_limit_key", key), JobField("rate_limit_concurrency", String(concurrency))]
+        var fields = [JobField(.limit, key), JobField(.concurrency, String(concurrency))]
         if let rate {
-            fields.append(JobField(JobRecord.OwnField.rateInterval, String(rate.interval.seconds)))
-            fields.append(JobField(JobRecord.OwnField.rateBurst, String(rate.burst)))
+            fields.append(JobField(.rateInterval, String(rate.interval.seconds)))
+            fields.append(JobField(.rateBurst, String(rate.burst)))
         }
         return fields
     }
 
     /// Reads the limit in a job's record; nil if it has none.
-    init?(text: (String) -> String?) {
-        guard let key = text("rate_limit_key"), !key.isEmpty,
-            let concurrency = text("rate_limit_concurrency").flatMap({ Int($0) })
+    init?(text: (JobRecord.Field) -> String?) {
+        guard let key = text(.limit), !key.isEmpty,
+            let concurrency = text(.concurrency).flatMap({ Int($0) })
         else { return nil }
         self.init(key, concurrency: concurrency, rate: Rate(text: text))
     }
 }
 
 extension JobLimit.Rate {
-    init?(text: (String) -> String?) {
-        guard let interval = text(JobRecord.OwnField.rateInterval).flatMap({ Double($0) }), interval > 0,
+    init?(text: (JobRecord.Field) -> String?) {
+        guard let interval = text(.rateInterval).flatMap({ Double($0) }), interval > 0,
             interval.isFinite
         else { return nil }
         self.interval = .seconds(min(interval, 1e9))
-        burst = text(JobRecord.OwnField.rateBurst).flatMap { Int($0) } ?? 1
+        burst = text(.rateBurst).flatMap { Int($0) } ?? 1
     }
 }

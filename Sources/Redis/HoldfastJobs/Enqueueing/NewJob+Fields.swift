@@ -6,33 +6,33 @@ extension NewJob {
     func fields(queue: QueueName) throws(JobsError) -> [JobField] {
         try validate()
         var fields = [
-            JobField("origin", queue.text), JobField("timeout", String(options.timeout?.secondsRoundedUp ?? -1)),
+            JobField(.origin, queue.text), JobField(.timeout, String(options.timeout?.secondsRoundedUp ?? -1)),
         ]
-        if let group = options.group { fields.append(JobField("group_id", group.text)) }
+        if let group = options.group { fields.append(JobField(.group, group.text)) }
         if let callback = options.onSuccess { fields += try callback.fields("success") }
         if let callback = options.onFailure { fields += try callback.fields("failure") }
         if let callback = options.onStopped { fields += try callback.fields("stopped") }
-        if let ttl = options.resultTTL { fields.append(JobField("result_ttl", String(ttl.seconds))) }
-        if let ttl = options.failureTTL { fields.append(JobField("failure_ttl", String(ttl.seconds))) }
-        if let ttl = options.queueTTL { fields.append(JobField("ttl", String(ttl.secondsRoundedUp))) }
+        if let ttl = options.resultTTL { fields.append(JobField(.resultTTL, String(ttl.seconds))) }
+        if let ttl = options.failureTTL { fields.append(JobField(.failureTTL, String(ttl.seconds))) }
+        if let ttl = options.queueTTL { fields.append(JobField(.ttl, String(ttl.secondsRoundedUp))) }
         if let retry = options.retry { fields += try retry.fields() }
         if let repetition = options.repetition { fields += try repetition.fields() }
         if let limit = options.limit { fields += try limit.fields() }
-        if let unique = options.unique { fields.append(JobField(JobRecord.OwnField.uniqueKey, unique.text)) }
-        if options.generation > 0 { fields.append(JobField(JobRecord.OwnField.generation, "\(options.generation)")) }
-        if options.isAtMostOnce { fields.append(JobField(JobRecord.OwnField.atMostOnce, "1")) }
-        if let marks = options.marks { fields.append(JobField(JobRecord.OwnField.marks, marks.field)) }
+        if let unique = options.unique { fields.append(JobField(.uniqueKey, unique.text)) }
+        if options.generation > 0 { fields.append(JobField(.generation, "\(options.generation)")) }
+        if options.isAtMostOnce { fields.append(JobField(.atMostOnce, "1")) }
+        if let marks = options.marks { fields.append(JobField(.marks, marks.field)) }
         if let first = options.dependencies.first {
-            fields.append(JobField("dependency_ids", JSONList.write(plain: options.dependencies.map(\.text))))
-            fields.append(JobField("dependency_id", first.text))
-            if options.toleratesFailedDependencies { fields.append(JobField("allow_dependency_failures", "1")) }
+            fields.append(JobField(.dependencies, JSONList.write(plain: options.dependencies.map(\.text))))
+            fields.append(JobField(.firstDependency, first.text))
+            if options.toleratesFailedDependencies { fields.append(JobField(.toleratesFailures, "1")) }
         }
         // RQ uses this field when the job enters its queue later.
         if options.atFront, options.start != nil || !options.dependencies.isEmpty || options.limit != nil {
-            fields.append(JobField("enqueue_at_front", "1"))
+            fields.append(JobField(.atFront, "1"))
         }
-        if !options.meta.isEmpty { fields.append(JobField("meta", try metaField())) }
-        if !options.webhooks.isEmpty { fields.append(JobField("webhooks", try webhooksField())) }
+        if !options.meta.isEmpty { fields.append(JobField(.meta, try metaField())) }
+        if !options.webhooks.isEmpty { fields.append(JobField(.webhooks, try webhooksField())) }
         return fields
     }
 

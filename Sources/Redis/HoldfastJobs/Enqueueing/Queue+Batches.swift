@@ -45,11 +45,15 @@ extension QueuePartition {
             let isLast = completes && index == pieces.count - 1 && live.isEmpty
             var arguments = RedisArguments()
             arguments.append(keys.prefix)
-            arguments.append(name.text)
-            arguments.append(batch)
-            arguments.append(before + enqueued.count - renamed.count)
-            arguments.append(isLast ? 1 : 0)
-            arguments.append(try JobPayload.encode(replaced, as: "the ids of adopted jobs"))
+            for parameter in JobScripts.Stage.allCases {
+                switch parameter {
+                case .queue: arguments.append(name.text)
+                case .batch: arguments.append(batch)
+                case .prepared: arguments.append(before + enqueued.count - renamed.count)
+                case .isLast: arguments.append(isLast ? 1 : 0)
+                case .renamed: arguments.append(try JobPayload.encode(replaced, as: "the ids of adopted jobs"))
+                }
+            }
             for section in piece { section.append(section.jobs[...], to: &arguments) }
             let call = arguments
             let reply = try await JobsError.wrapping { () async throws(RedisError) in
@@ -57,8 +61,8 @@ extension QueuePartition {
             }
             let parts = (reply.array ?? []).compactMap(\.text)
             let found = parts.dropFirst().map { JobID(unchecked: $0) }
-            if parts.first == "lost" { throw Self.spoiled }
-            if parts.first == "live" {
+            if parts.first == JobReply.lost.rawValue { throw Self.spoiled }
+            if parts.first == JobReply.live.rawValue {
                 live += found
             } else {
                 for (id, other) in zip(ids, found) where id != other { renamed[id] = other }
@@ -77,11 +81,17 @@ extension QueuePartition {
 
     /// Enqueues the jobs of a complete batch, or deletes those of an incomplete one. Workers do the same.
     func settle(_ batch: String, deletes: Bool) async throws(JobsError) {
+        let arguments = JobScripts.Settle.arguments {
+            switch $0 {
+            case .batch: RedisArgument(batch)
+            case .deletes: deletes ? 1 : 0
+            }
+        }
         try await JobsError.wrapping { () async throws(RedisError) in
             try await client.inPieces { () throws(RedisError) in
                 let reply = try await client.run(
                     JobScripts.settle, keys: [],
-                    arguments: [RedisArgument(keys.prefix), RedisArgument(batch), deletes ? 1 : 0], idempotent: true)
+                    arguments: [RedisArgument(keys.prefix)] + arguments, idempotent: true)
                 return reply.array?.last?.integer == 1
             }
         }

@@ -106,9 +106,9 @@ extension QueuePartition {
             try await client.run(JobScripts.enqueue, keys: [], arguments: arguments)
         }
         let parts = (reply.array ?? []).compactMap(\.text)
-        if let function, parts.first == "guarded" { throw .guarded(function) }
+        if let function, parts.first == JobReply.guarded.rawValue { throw .guarded(function) }
         let answered = parts.dropFirst().map { JobID(unchecked: $0) }
-        guard parts.first == "live" else { return answered.isEmpty ? ids : answered }
+        guard parts.first == JobReply.live.rawValue else { return answered.isEmpty ? ids : answered }
         throw Queue.alreadyLive(answered)
     }
 

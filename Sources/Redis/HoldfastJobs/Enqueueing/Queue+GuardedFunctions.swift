@@ -20,7 +20,7 @@ extension Queue {
 
 extension RQKeys {
     /// Holdfast's own: the set of the functions that stand behind an approval.
-    package var guarded: String { "\(prefix):hf:guarded" }
+    package var guarded: String { key(.guarded) }
 }
 
 extension JobsError {

@@ -24,6 +24,6 @@ public struct Repetition: Sendable, Hashable {
                     + "none of them negative")
         }
         let seconds = (intervals.isEmpty ? [.zero] : intervals).map(\.secondsRoundedUp)
-        return [JobField("repeats_left", String(times)), JobField("repeat_intervals", JSONList.write(seconds))]
+        return [JobField(.repeatsLeft, String(times)), JobField(.repeatIntervals, JSONList.write(seconds))]
     }
 }

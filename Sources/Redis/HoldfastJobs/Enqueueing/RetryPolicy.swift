@@ -49,10 +49,10 @@ public struct RetryPolicy: Sendable, Hashable {
         }
         let seconds = (intervals.isEmpty ? [.zero] : intervals).map(\.secondsRoundedUp)
         var fields = [
-            JobField("retries_left", String(maximum)), JobField("retry_intervals", JSONList.write(seconds)),
+            JobField(.retriesLeft, String(maximum)), JobField(.retryIntervals, JSONList.write(seconds)),
         ]
-        if jitter > 0 { fields.append(JobField(JobRecord.OwnField.retryJitter, String(jitter))) }
-        if atFront { fields.append(JobField("enqueue_at_front_on_retry", "1")) }
+        if jitter > 0 { fields.append(JobField(.retryJitter, String(jitter))) }
+        if atFront { fields.append(JobField(.atFrontOnRetry, "1")) }
         return fields
     }
 }

@@ -87,7 +87,8 @@ final class MetaWriter: Sendable {
         guard !entries.isEmpty else { return }
         let outcomes = try await client.pipeline(
             entries.map {
-                RedisCommand("HGET", RedisArgument("\(keys.prefix):job:" + $0.address[1].text), "meta").idempotent
+                RedisCommand("HGET", RedisArgument(keys.key(.job, $0.address[1].text)), JobRecord.Field.meta.argument)
+                    .idempotent
             })
         for (entry, outcome) in zip(entries, outcomes) { entry.base = try outcome.get().bytes ?? [] }
     }

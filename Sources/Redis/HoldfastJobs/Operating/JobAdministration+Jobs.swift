@@ -81,7 +81,8 @@ extension JobAdministration {
                 let worker = parts[1].text, let what = parts[2].text
             else { return nil }
             return Stop(
-                executionID: execution, workerName: worker, isRecorded: what == "stopped", isUnheard: what == "unheard")
+                executionID: execution, workerName: worker, isRecorded: what == JobReply.stopped.rawValue,
+                isUnheard: what == JobReply.unheard.rawValue)
         }
     }
 }
@@ -91,41 +92,62 @@ extension JobPartition {
     fileprivate typealias Stop = JobAdministration.Stop
 
     fileprivate func cancel(_ id: JobID, enqueueDependents: Bool) async throws(JobsError) -> Dependents {
-        let reply = try await run(JobScripts.cancel, RedisArgument(id.text), enqueueDependents ? 1 : 0)
-        return try await dependents(reply, done: "canceled", of: id) { status in
-            status == "started"
+        let arguments = JobScripts.Cancel.arguments {
+            switch $0 {
+            case .job: RedisArgument(id.text)
+            case .freesDependents: enqueueDependents ? 1 : 0
+            }
+        }
+        let reply = try await run(JobScripts.cancel, arguments)
+        return try await dependents(reply, done: .canceled, of: id) { status in
+            status == JobReply.started.rawValue
                 ? "the job \(id) runs: stop it, or wait for its end"
                 : "the job \(id) is \(status) already: there is nothing to cancel"
         }
     }
 
     fileprivate func requeue(_ id: JobID, atFront: Bool) async throws(JobsError) {
-        let reply = try await run(JobScripts.requeue, atFront ? 1 : 0, RedisArgument(id.text))
-        switch reply.array?.first?.text {
-        case "requeued": return
-        case "missing": throw noSuchJob(id)
-        case "doubled":
+        let reply = try await run(JobScripts.requeue, [atFront ? 1 : 0, RedisArgument(id.text)])
+        let verdict: RedisReply? = reply.array?.first
+        switch JobReply(verdict) {
+        case .requeued: return
+        case .missing: throw noSuchJob(id)
+        case .doubled:
             throw JobsError(.alreadyLive, "another job with the unique key of \(id) is live: wait for its end")
-        case let status:
+        default:
             throw JobsError(
-                .wrongState, "the job \(id) is \(status ?? "of no known state"): only failed jobs are requeued")
+                .wrongState, "the job \(id) is \(verdict?.text ?? "of no known state"): only failed jobs are requeued")
         }
     }
 
     fileprivate func delete(
         _ id: JobID, evenIfRunning: Bool, enqueueDependents: Bool
     ) async throws(JobsError) -> Dependents {
-        let reply = try await run(
-            JobScripts.delete, RedisArgument(id.text), evenIfRunning ? 1 : 0, enqueueDependents ? 1 : 0)
-        return try await dependents(reply, done: "deleted", of: id) { _ in
+        let arguments = JobScripts.Delete.arguments {
+            switch $0 {
+            case .job: RedisArgument(id.text)
+            case .evenIfRunning: evenIfRunning ? 1 : 0
+            case .freesDependents: enqueueDependents ? 1 : 0
+            }
+        }
+        let reply = try await run(JobScripts.delete, arguments)
+        return try await dependents(reply, done: .deleted, of: id) { _ in
             "the job \(id) runs: stop it first, or confirm that a running job may be deleted"
         }
     }
 
     fileprivate func stop(_ id: JobID) async throws(JobsError) -> [Stop] {
         let reason = JobResult.encode(failure: JobAdministration.stopReason)
-        let reply = try await run(JobScripts.stop, RedisArgument(id.text), "", 1, RedisArgument(reason))
-        if reply.text == "missing" { throw noSuchJob(id) }
+        let arguments = JobScripts.Stop.arguments {
+            switch $0 {
+            case .job: RedisArgument(id.text)
+            case .execution: ""
+            case .tellsWorkers: 1
+            case .reason: RedisArgument(reason)
+            }
+        }
+        let reply = try await run(JobScripts.stop, arguments)
+        if JobReply(reply) == .missing { throw noSuchJob(id) }
         let stops = JobAdministration.stops(reply)
         guard !stops.isEmpty else {
             throw JobsError(.wrongState, "the job \(id) does not run: if it waits, cancel it")
@@ -140,10 +162,10 @@ extension JobPartition {
     }
 
     private func dependents(
-        _ reply: RedisReply, done: String, of id: JobID, _ refusal: (String) -> String
+        _ reply: RedisReply, done: JobReply, of id: JobID, _ refusal: (String) -> String
     ) async throws(JobsError) -> Dependents {
         let parts = reply.array ?? []
-        switch parts.first?.text {
+        switch JobReply(parts.first) {
         case done where parts.count == 4:
             var all: Dependents = Dependents(enqueued: Int(parts[1].integer ?? 0), waiting: Int(parts[2].integer ?? 0))
             for entry in (parts[3].array ?? []).compactMap(\.text) {
@@ -151,8 +173,8 @@ extension JobPartition {
                 all = Dependents(enqueued: all.enqueued + more.enqueued, waiting: all.waiting + more.waiting)
             }
             return all
-        case "missing": throw noSuchJob(id)
-        case let status: throw JobsError(.wrongState, refusal(status ?? "of no known state"))
+        case .missing: throw noSuchJob(id)
+        default: throw JobsError(.wrongState, refusal(parts.first?.text ?? "of no known state"))
         }
     }
 

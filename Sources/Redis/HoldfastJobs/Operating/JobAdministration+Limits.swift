@@ -24,7 +24,7 @@ extension JobPartition {
     func limits() async throws(JobsError) -> [LimitUse] {
         let (client, prefix) = (client, RedisArgument(keys.prefix))
         return try await JobsError.wrapping { () async throws(RedisError) in
-            let names = try await client.members(of: "\(keys.prefix):rl-keys").sorted()
+            let names = try await client.members(of: keys.key(.limits)).sorted()
             var uses: [LimitUse] = []
             try await client.inPieces { () throws(RedisError) in
                 let some = names.dropFirst(uses.count).prefix(JobAdministration.batch)
@@ -42,7 +42,7 @@ extension JobPartition {
         guard let parts = reply.array, parts.count == 6, let key = parts[0].text, let allowed = parts[4].integer,
             let waiting = parts[5].integer
         else { return nil }
-        let names = [JobRecord.OwnField.rateInterval: 2, JobRecord.OwnField.rateBurst: 3]
+        let names: [JobRecord.Field: Int] = [.rateInterval: 2, .rateBurst: 3]
         let rate = JobLimit.Rate { name in names[name].flatMap { parts[$0].text } }
         let concurrency = parts[1].text.flatMap { Int($0) } ?? 0
         return LimitUse(

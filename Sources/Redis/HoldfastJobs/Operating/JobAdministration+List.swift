@@ -100,7 +100,7 @@ extension JobPartition {
         guard jobs.count < limit, states.contains(.rateLimited) else { return jobs }
         for use in try await limits() where use.waiting > 0 {
             try await collect(
-                Source(key: "\(keys.prefix):rl:\(use.limit.key):rate_limited", state: .rateLimited, queue: nil))
+                Source(key: keys.key(.rateLimited, use.limit.key), state: .rateLimited, queue: nil))
         }
         return jobs
     }
@@ -157,7 +157,7 @@ extension JobPartition {
     private func read(_ entries: [(JobID, WallTime?)], _ source: Source) async throws(JobsError) -> [ListedJob] {
         let records = try await JobsError.wrapping { () async throws(RedisError) in
             try await client.fields(
-                ["origin", "description", "created_at", "enqueued_at", "started_at", "ended_at"],
+                [.origin, .description, .createdAt, .enqueuedAt, .startedAt, .endedAt],
                 of: entries.map(\.0), keys)
         }
         let statuses: [JobStatus?] = try await JobsError.wrapping { () async throws(RedisError) in

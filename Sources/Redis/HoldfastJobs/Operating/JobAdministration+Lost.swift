@@ -33,13 +33,13 @@ extension JobPartition {
     private static let jobsInOneScript: Int = 10
 
     fileprivate func search(until deadline: Instant) async throws(RedisError) -> LostJobs {
-        let prefix: String = keys.prefix + ":job:"
+        let prefix: String = keys.key(.job)
         var lost: LostJobs = LostJobs()
         // A copy of each queue spares the server a search for every job that waits in it.
         var queues: [String: Set<String>] = [:]
         lost.isComplete = try await client.scan(prefix: prefix, until: deadline) { records throws(RedisError) in
             let replies: [Result<RedisReply, RedisError>] = try await client.pipeline(
-                records.map { RedisCommand("HMGET", RedisArgument($0), "status", "origin") })
+                records.map { JobRecord.Field.query([.status, .origin], of: RedisArgument($0)) })
             var suspects: [RedisArgument] = []
             for (record, reply) in zip(records, replies) {
                 // The sets of a job's dependents and dependencies have the same prefix.

@@ -151,7 +151,13 @@ extension JobPartition {
         var left = Int(try await send(RedisCommand("LLEN", RedisArgument(keys.queue(queue)))).integer ?? 0)
         var deleted = 0
         try await inPieces(JobScripts.empty) {
-            left > 0 ? [RedisArgument(queue.text), RedisArgument(min(left, JobAdministration.batch))] : nil
+            guard left > 0 else { return nil }
+            return JobScripts.Empty.arguments {
+                switch $0 {
+                case .queue: RedisArgument(queue.text)
+                case .most: RedisArgument(min(left, JobAdministration.batch))
+                }
+            }
         } read: { reply in
             let entries = Int(reply.array?.first?.integer ?? 0)
             deleted += Int(reply.array?.last?.integer ?? 0)
@@ -195,7 +201,7 @@ extension JobPartition {
         let commands = ids.map { RedisCommand("XREVRANGE", RedisArgument(keys.results($0)), "+", "-", "COUNT", 1) }
         let records = try await JobsError.wrapping { () async throws(RedisError) in
             let results = try await client.pipeline(commands).map { (reply) throws(RedisError) in try reply.get() }
-            return Array(zip(try await client.fields(["status", "description", "ended_at"], of: ids, keys), results))
+            return Array(zip(try await client.fields([.status, .description, .endedAt], of: ids, keys), results))
         }
         var jobs: [FailedJob] = []
         for (id, (fields, results)) in zip(ids, records) {
@@ -223,10 +229,14 @@ extension JobPartition {
             ids += try await failedJobs(new).filter(isWanted).map(\.id.text)
         }
         var rest: ArraySlice<String> = ids[...]
+        let arguments = JobScripts.RequeueFailed.arguments {
+            switch $0 {
+            case .queue: RedisArgument(queue.text)
+            case .began: RedisArgument(RQTime.format(now))
+            }
+        }
         try await inPieces(JobScripts.requeueFailed) {
-            rest.isEmpty
-                ? nil
-                : ([queue.text, RQTime.format(now)] + rest.prefix(JobAdministration.batch)).map { RedisArgument($0) }
+            rest.isEmpty ? nil : arguments + rest.prefix(JobAdministration.batch).map { RedisArgument($0) }
         } read: { reply in
             rest = rest.dropFirst(JobAdministration.batch)
             guard let counts = reply.array?.map({ Int($0.integer ?? 0) }), counts.count == 3 else { return }

@@ -48,18 +48,24 @@ extension JobPartition {
     /// - Returns: nil if this partition knows nothing of the worker.
     fileprivate func forget(_ worker: String, evenIfAlive: Bool) async throws(JobsError) -> Int? {
         var returned = 0
-        var last: (answer: String?, number: Int)?
+        var last: (answer: JobReply?, number: Int)?
+        let arguments = JobScripts.Forget.arguments {
+            switch $0 {
+            case .worker: RedisArgument(worker)
+            case .evenIfAlive: evenIfAlive ? 1 : 0
+            case .most: RedisArgument(WorkerConfiguration.repairBatch)
+            }
+        }
         try await inPieces(JobScripts.forget) {
-            last == nil || last?.answer == "more"
-                ? [RedisArgument(worker), evenIfAlive ? 1 : 0, RedisArgument(WorkerConfiguration.repairBatch)] : nil
+            last == nil || last?.answer == .more ? arguments : nil
         } read: { reply in
             let number = Int(reply.array?.last?.integer ?? 0)
-            last = (reply.array?.first?.text, number)
-            if last?.answer != "alive" { returned += number }
+            last = (JobReply(reply.array?.first), number)
+            if last?.answer != .alive { returned += number }
         }
         switch last?.answer {
-        case "forgotten": return returned
-        case "alive":
+        case .forgotten: return returned
+        case .alive:
             throw JobsError(
                 .wrongState,
                 "the worker \(worker.prefix(128)) sent a heartbeat a short while ago: shut it down, or wait "

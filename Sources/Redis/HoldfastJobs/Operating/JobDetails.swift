@@ -44,9 +44,11 @@ extension JobPartition {
             do { replies.append(try outcome.get()) } catch { throw JobsError(error) }
         }
         var fields = HashFields.read(replies[0])
-        guard fields["data"] != nil else { throw noSuchJob(id) }
-        let written: JobStatus? = fields["status"].flatMap { JobStatus(rawValue: String(decoding: $0, as: UTF8.self)) }
-        if let status { fields["status"] = Array(status.rawValue.utf8) }
+        guard fields[job: .data] != nil else { throw noSuchJob(id) }
+        let written: JobStatus? = fields[job: .status].flatMap {
+            JobStatus(rawValue: String(decoding: $0, as: UTF8.self))
+        }
+        if let status { fields[job: .status] = Array(status.rawValue.utf8) }
         let job = try JobRecord(id: id, fields: fields)
         var position: Int?
         if job.status == .queued {
@@ -67,8 +69,8 @@ extension JobPartition {
         return JobDetails(
             job: job, result: result, position: position,
             due: due, expiresIn: left >= 0 ? .milliseconds(left) : nil,
-            dependencies: try await ids("\(keys.prefix):job::\(id):dependencies"),
-            dependents: try await ids("\(key):dependents"))
+            dependencies: try await ids(keys.key(.dependencies, id.text)),
+            dependents: try await ids(keys.key(.dependents, id.text)))
     }
 
     private func ids(_ key: String) async throws(JobsError) -> [JobID] {

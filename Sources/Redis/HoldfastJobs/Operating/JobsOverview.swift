@@ -67,12 +67,12 @@ public struct JobsOverview: Sendable, Hashable {
         _ client: RedisClient, keys: RQKeys = .standard
     ) async throws(JobsError) -> [String] {
         try await JobsError.wrapping { () async throws(RedisError) in
-            try await names(in: keys.queues, after: "\(keys.prefix):queue:", client)
+            try await names(in: keys.queues, after: keys.key(.queue), client)
         }
     }
 
     private static func workerNames(_ client: RedisClient, _ keys: RQKeys) async throws(RedisError) -> [String] {
-        try await names(in: keys.workers, after: "\(keys.prefix):worker:", client)
+        try await names(in: keys.workers, after: keys.key(.worker), client)
     }
 
     /// The names in a set of keys, in all partitions.
@@ -94,7 +94,12 @@ public struct JobsOverview: Sendable, Hashable {
         let keys: RQKeys = part.keys
         let names = try await workerNames(part.client, keys)
         let records = try await part.client.pipeline(
-            names.map { RedisCommand("HMGET", RedisArgument(keys.worker($0)), "birth", "death", "state").idempotent })
+            names.map {
+                RedisCommand(
+                    "HMGET",
+                    arguments: [RedisArgument(keys.worker($0))] + [WorkerField.birth, .death, .state].map(\.argument)
+                ).idempotent
+            })
         var states: [String: Int] = [:]
         for record in records {
             let fields = try record.get().array ?? []
@@ -149,21 +154,23 @@ public struct JobsOverview: Sendable, Hashable {
             [
                 RedisCommand("HGETALL", RedisArgument(keys.worker(name))),
                 RedisCommand(
-                    "SUNION", RedisArgument(keys.worker(name) + ":executions"), RedisArgument(keys.claims(name))),
+                    "SUNION", RedisArgument(keys.key(.workerExecutions, name)), RedisArgument(keys.claims(name))),
             ]
         }
         let outcomes = try await part.client.pipeline(commands)
         return try names.enumerated().compactMap { index, name in
             let fields = HashFields.read(try outcomes[index * 2].get())
-            func text(_ field: String) -> String { fields[field].map { String(decoding: $0, as: UTF8.self) } ?? "" }
-            guard !fields.isEmpty, fields["death"] == nil else { return nil }
+            func text(_ field: WorkerField) -> String {
+                fields[field.rawValue].map { String(decoding: $0, as: UTF8.self) } ?? ""
+            }
+            guard !fields.isEmpty, fields[WorkerField.death.rawValue] == nil else { return nil }
             return WorkerInfo(
-                name: name, queues: text("queues").split(separator: ",").map(String.init),
-                state: text("state").isEmpty ? "?" : text("state"), hostname: text("hostname"), pid: Int(text("pid")),
+                name: name, queues: text(.queues).split(separator: ",").map(String.init),
+                state: text(.state).isEmpty ? "?" : text(.state), hostname: text(.hostname), pid: Int(text(.pid)),
                 // RQ 2 lists no executions of a worker, but names its job.
-                running: max(try outcomes[index * 2 + 1].get().array?.count ?? 0, text("current_job").isEmpty ? 0 : 1),
-                succeeded: Int(text("successful_job_count")) ?? 0, failed: Int(text("failed_job_count")) ?? 0,
-                lastHeartbeat: RQTime.parse(text("last_heartbeat")))
+                running: max(try outcomes[index * 2 + 1].get().array?.count ?? 0, text(.currentJob).isEmpty ? 0 : 1),
+                succeeded: Int(text(.successes)) ?? 0, failed: Int(text(.failures)) ?? 0,
+                lastHeartbeat: RQTime.parse(text(.lastHeartbeat)))
         }
     }
 }

@@ -14,7 +14,7 @@ package struct IDReservation: Sendable {
         case job, run
 
         /// The key of a record, between the prefix and the id.
-        fileprivate var record: String { self == .job ? ":job:" : RunKey.infix }
+        fileprivate var record: String { self == .job ? JobKey.job.text([]) : RunKey.infix }
     }
 
     package enum Outcome<Value> {
@@ -43,8 +43,13 @@ package struct IDReservation: Sendable {
     ///   - id: An expression in Lua.
     ///   - token: An expression in Lua.
     package static func check(_ kind: Kind, id: String, token: String) -> String {
-        "if \(token) and redis.call('ZREM', P .. ':hf:reserved:\(kind):' .. \(id), \(token)) == 0 then "
+        "if \(token) and redis.call('ZREM', \(key(kind, id: id)), \(token)) == 0 then "
             + "return redis.error_reply('LAPSED the reservation of the id ' .. \(id) .. ' has lapsed: try again') end"
+    }
+
+    /// The key of a reservation in Lua.
+    package static func key(_ kind: Kind, id: String) -> String {
+        "P .. '\(JobKey.reserved.text([kind.rawValue]))' .. \(id)"
     }
 
     /// Reserves the ids in a partition, and calls `create` with the token for ``check(_:id:token:)``. It begins again
@@ -108,7 +113,10 @@ package struct IDReservation: Sendable {
     private func rivals(in partition: RedisClient) async throws(RedisError) -> [Rival] {
         let prefix: String = keys.on(partition).prefix
         func both(_ id: String) -> [RedisArgument] {
-            [RedisArgument("\(prefix):hf:reserved:\(kind):\(id)"), RedisArgument(prefix + kind.record + id)]
+            [
+                RedisArgument(prefix + JobKey.reserved.text([kind.rawValue, id])),
+                RedisArgument(prefix + kind.record + id),
+            ]
         }
         var rivals: [Rival] = []
         for page in pages {
@@ -132,10 +140,12 @@ package struct IDReservation: Sendable {
 
     private func call(_ script: RedisScript, _ token: String, in partition: RedisClient) async throws(RedisError) {
         for page in pages {
-            let arguments: [String] = ["\(keys.on(partition).prefix):hf:reserved:\(kind):", token] + page
+            let arguments: [String] = [keys.on(partition).key(.reserved, kind.rawValue), token] + page
             try await partition.run(script, keys: [], arguments: arguments.map { RedisArgument($0) }, idempotent: true)
         }
     }
+
+    private enum Call: String, ScriptParameter { case head, token }
 
     /// Reserves ids.
     ///
@@ -143,14 +153,14 @@ package struct IDReservation: Sendable {
     /// - ARGV: the beginning of the reservations' keys; the token; the ids.
     /// - Returns: nothing.
     static let reserve: RedisScript = RedisScript(
-        name: "reserve",
+        name: "reserve", names: Call.names(from: 1),
         """
         local now = tonumber(redis.call('TIME')[1])
-        for at = 3, #ARGV do
+        for at = $#arg.rest, #ARGV do
           -- Callers that keep trying must not keep the token of a dead one alive.
-          redis.call('ZREMRANGEBYSCORE', ARGV[1] .. ARGV[at], '-inf', now)
-          redis.call('ZADD', ARGV[1] .. ARGV[at], now + \(lifetime), ARGV[2])
-          redis.call('EXPIRE', ARGV[1] .. ARGV[at], \(lifetime))
+          redis.call('ZREMRANGEBYSCORE', $arg.head .. ARGV[at], '-inf', now)
+          redis.call('ZADD', $arg.head .. ARGV[at], now + \(lifetime), $arg.token)
+          redis.call('EXPIRE', $arg.head .. ARGV[at], \(lifetime))
         end
         """)
 
@@ -160,5 +170,6 @@ package struct IDReservation: Sendable {
     /// - ARGV: as for ``reserve``.
     /// - Returns: nothing.
     static let release: RedisScript = RedisScript(
-        name: "release", "for at = 3, #ARGV do redis.call('ZREM', ARGV[1] .. ARGV[at], ARGV[2]) end")
+        name: "release", names: Call.names(from: 1),
+        "for at = $#arg.rest, #ARGV do redis.call('ZREM', $arg.head .. ARGV[at], $arg.token) end")
 }

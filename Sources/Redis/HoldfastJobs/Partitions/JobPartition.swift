@@ -13,7 +13,7 @@ package struct JobPartition: Sendable {
     }
 
     @discardableResult
-    func run(_ script: RedisScript, _ arguments: RedisArgument...) async throws(JobsError) -> RedisReply {
+    func run(_ script: RedisScript, _ arguments: [RedisArgument]) async throws(JobsError) -> RedisReply {
         let call = [RedisArgument(keys.prefix)] + arguments
         return try await JobsError.wrapping { () async throws(RedisError) in
             try await client.run(script, keys: [], arguments: call)

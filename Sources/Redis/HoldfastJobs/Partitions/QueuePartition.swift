@@ -17,15 +17,15 @@ struct QueuePartition: Sendable {
     func fetch(_ id: JobID) async throws(JobsError) -> JobRecord? {
         let reply = try await send(RedisCommand("HGETALL", RedisArgument(keys.job(id))).idempotent)
         var fields = HashFields.read(reply)
-        guard fields["data"] != nil else { return nil }
+        guard fields[job: .data] != nil else { return nil }
         let record: JobRecord = try JobRecord(id: id, fields: fields, queue: name)
         // An outcome without a start may be that of an earlier job, whose id Python has used again.
-        guard record.status.isFinal, fields["started_at"] == [] else { return record }
+        guard record.status.isFinal, fields[job: .startedAt] == [] else { return record }
         let status: JobStatus? = try await JobsError.wrapping { () async throws(RedisError) in
             try await client.statuses(of: [id.text], keys).first ?? nil
         }
         guard let status, !status.isFinal else { return record }
-        fields["status"] = Array(status.rawValue.utf8)
+        fields[job: .status] = Array(status.rawValue.utf8)
         return try JobRecord(id: id, fields: fields, queue: name)
     }
 

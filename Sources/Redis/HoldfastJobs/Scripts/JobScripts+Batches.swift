@@ -8,6 +8,8 @@ extension JobScripts {
     /// that others have begun to delete. A test removes it, and shows what happens then.
     static let wholeGuard = "redis.call('LLEN', list) ~= before or spoiled"
 
+    enum Stage: String, ScriptParameter { case queue, batch, prepared, isLast, renamed }
+
     /// Prepares a piece of a large batch: checks the jobs as ``enqueue`` does, and writes their records. They get the
     /// status `created` and are in no queue. The last piece completes the batch, in the same step.
     ///
@@ -26,44 +28,47 @@ extension JobScripts {
     /// | `rq:hf:batches` | complete batches, whose jobs ``settle`` enqueues, by the time when it may go on |
     /// | field `hf_batch` of a job | the batch, a space, and the placement |
     static let stage = RedisScript(
-        name: "stage",
-        Lua.prelude + Lua.lenient + Lua.append + Lua.limits + Lua.standing + Lua.create + """
-            local batch, before = ARGV[3], tonumber(ARGV[4])
-            local list, staged, complete = P .. ':hf:batch:' .. batch, P .. ':hf:staged', P .. ':hf:batches'
+        name: "stage", names: Lua.names(with: Stage.self),
+        [Lua.prelude, Lua.lenient, Lua.append, Lua.limits, Lua.standing, Lua.create] + """
+            local batch, before = $arg.batch, tonumber($arg.prepared)
+            local list, staged, complete = $key.batch(batch), $key.staged, $key.batches
             local problem = wrong(staged, 'zset') or wrong(complete, 'zset')
             if problem then return problem end
             local spoiled = before > 0 and tonumber(redis.call('ZSCORE', staged, batch) or '0') == 0
-            if \(wholeGuard) then return { 'lost' } end
+            if \(wholeGuard) then return { $reply.lost } end
 
-            """ + readSections(from: 7) + judgeSections(renamed: "cjson.decode(ARGV[6])") + """
-                local out, added = { 'ok' }, {}
+            """ + LuaText([readSections(behind: Stage.self), judgeSections(renamed: "cjson.decode($arg.renamed)")])
+                + """
+                local out, added = { $reply.ok }, {}
                 for index, job in ipairs(jobs) do
                   out[index + 1] = renamed[job.id] or job.id
                   if not renamed[job.id] then
-                    local extras, hash, placement = job.extras, P .. ':job:' .. job.id, job.placement
+                    local extras, hash, placement = job.extras, $key.job(job.id), job.placement
                     if job.over then clear(job.id) end
                     if extras.unique then hold(extras.unique, job.id) end
-                    redis.call('HSET', hash, 'status', 'created', 'created_at', ISO, unpack(job.fields))
+                    redis.call('HSET', hash, $field.status, $status.created, $field.createdAt, ISO, unpack(job.fields))
                     local names = extras.after and rename(hash, extras, renamed)
                     if names then
                       extras.after = names
                       placement = cjson.encode(extras)
                     end
-                    redis.call('HSET', hash, 'hf_batch', batch .. ' ' .. placement)
+                    redis.call('HSET', hash, $field.batch, batch .. ' ' .. placement)
                     added[#added + 1] = job.id
                   end
                 end
                 for from = 1, #added, \(Lua.chunk) do
                   redis.call('RPUSH', list, unpack(added, from, math.min(from + \(Lua.chunk - 1), #added)))
                 end
-                if ARGV[5] == '1' then
+                if $arg.isLast == '1' then
                   redis.call('ZREM', staged, batch)
                   redis.call('ZADD', complete, STAMP, batch)
                 else
                   redis.call('ZADD', staged, int(SEC + 60), batch)
                 end
-                return next(renamed) and out or { 'ok' }
+                return next(renamed) and out or { $reply.ok }
                 """)
+
+    enum Settle: String, ScriptParameter { case batch, deletes }
 
     /// Enqueues some of the jobs of complete batches, and deletes those of batches that their producers have left.
     ///
@@ -75,24 +80,24 @@ extension JobScripts {
     /// and workers can call this at the same time. If a key that a job needs has the wrong type, the batch waits for
     /// 5 s.
     static let settle = RedisScript(
-        name: "settle",
-        Lua.prelude + Lua.lenient + Lua.append + Lua.limits + Lua.standing + Lua.create + """
-            local staged, complete, looked = P .. ':hf:staged', P .. ':hf:batches', 0
+        name: "settle", names: Lua.names(with: Settle.self),
+        [Lua.prelude, Lua.lenient, Lua.append, Lua.limits, Lua.standing, Lua.create] + """
+            local staged, complete, looked = $key.staged, $key.batches, 0
             local function own(id, batch)
-              local known = redis.call('HMGET', P .. ':job:' .. id, 'status', 'hf_batch', 'origin')
-              local name, placement = string.match(known[2] or '', '^(%S+) (.*)$')
-              if known[1] ~= 'created' or name ~= batch then return nil end
-              return { id = id, queue = known[3], fields = NOTHING,
+              local known = redis.call('HMGET', $key.job(id), $list(known: $field.status, $field.batch, $field.origin))
+              local name, placement = string.match($known.batch or '', '^(%S+) (.*)$')
+              if $known.status ~= $status.created or name ~= batch then return nil end
+              return { id = id, queue = $known.origin, fields = NOTHING,
                 extras = placement ~= '' and cjson.decode(placement) or NOTHING }
             end
             local function each(batch, registry, body)
-              local list = P .. ':hf:batch:' .. batch
+              local list = $key.batch(batch)
               while looked < \(maximumSettling) do
                 local id = redis.call('LINDEX', list, 0)
                 if not id then return redis.call('ZREM', registry, batch) end
                 local job = own(id, batch)
                 if job then
-                  local problem = body(job, P .. ':job:' .. id)
+                  local problem = body(job, $key.job(id))
                   if problem then
                     if trouble == '' then trouble = problem.err end
                     return redis.call('ZADD', registry, int(SEC + 5), batch)
@@ -106,13 +111,13 @@ extension JobScripts {
               local problem = misfit(job, NOTHING)
               if problem then return problem end
               create(job, NOTHING)
-              redis.call('HDEL', hash, 'hf_batch')
+              redis.call('HDEL', hash, $field.batch)
               looked = looked + 4 * #(job.extras.after or NOTHING)
             end
             local function drop(job, hash)
-              redis.call('UNLINK', hash, hash .. ':dependents')
+              redis.call('UNLINK', hash, hash .. $tail.dependents)
             end
-            if ARGV[2] == '' then
+            if $arg.batch == '' then
               local function all(registry, body)
                 for _, batch in ipairs(redis.call('ZRANGEBYSCORE', registry, '-inf', NOW, 'LIMIT', 0, 100)) do
                   each(batch, registry, body)
@@ -120,11 +125,11 @@ extension JobScripts {
               end
               all(complete, enter)
               all(staged, drop)
-            elseif redis.call('ZSCORE', complete, ARGV[2]) then
-              each(ARGV[2], complete, enter)
-            elseif ARGV[3] == '1' and redis.call('ZSCORE', staged, ARGV[2]) then
-              redis.call('ZADD', staged, 0, ARGV[2])
-              each(ARGV[2], staged, drop)
+            elseif redis.call('ZSCORE', complete, $arg.batch) then
+              each($arg.batch, complete, enter)
+            elseif $arg.deletes == '1' and redis.call('ZSCORE', staged, $arg.batch) then
+              redis.call('ZADD', staged, 0, $arg.batch)
+              each($arg.batch, staged, drop)
             end
             flush()
             return { trouble, looked >= \(maximumSettling) and 1 or 0 }

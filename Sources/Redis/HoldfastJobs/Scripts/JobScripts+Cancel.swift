@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension JobScripts {
+    enum Cancel: String, ScriptParameter { case job, freesDependents }
+
     /// Cancels a job that waits.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -11,8 +13,10 @@ extension JobScripts {
     ///
     /// Atomic, so no worker can take the job between the test and its removal from the queue.
     static let cancel = RedisScript(
-        name: "cancel",
-        Lua.prelude + Lua.cancel + "return cancelJob(ARGV[2], ARGV[3] == '1')")
+        name: "cancel", names: Lua.names(with: Cancel.self),
+        [Lua.prelude, Lua.cancel] + "return cancelJob($arg.job, $arg.freesDependents == '1')")
+
+    enum Stop: String, ScriptParameter { case job, execution, tellsWorkers, reason }
 
     /// Ends the running executions of a job. As in RQ, the job gets the status `stopped`, an entry among the failed
     /// jobs and a failed result. It is not retried, and its dependents still wait.
@@ -29,38 +33,44 @@ extension JobScripts {
     /// Atomic: either the execution was still registered and is now stopped, or its own outcome was recorded before.
     /// Later outcomes are refused, so a worker that misses the message learns of the stop from its next renewal.
     static let stop = RedisScript(
-        name: "stop",
-        Lua.prelude + Lua.lenient + Lua.release + Lua.retain + Lua.span + Lua.record + Lua.count + Lua.leave
-            + Lua.evict + Lua.follow + """
-                local job, only, told, reason = ARGV[2], ARGV[3], ARGV[4] == '1', ARGV[5]
-                local hash, out = P .. ':job:' .. job, {}
-                if redis.call('EXISTS', hash) == 0 then return 'missing' end
-                local function stop(one, ours)
-                  local keep = span(field(hash, 'failure_ttl'), 31536000)
-                  evict(job, one, ours)
-                  redis.call('HSET', hash, 'status', 'stopped', 'ended_at', ISO, 'hf_completed_by', one.id)
-                  redis.call('ZADD', P .. ':failed:' .. one.queue, keep < 0 and keep or SEC + keep, job)
-                  record(job, keep, 'type', '2', 'worker_name', one.worker, 'exc_string', reason,
-                    'execution_id', one.id, 'execution_started_at', one.started == '' and STAMP or one.started,
-                    'execution_ended_at', STAMP)
-                  count(one.worker, 0, 1, NOW - (tonumber(one.started) or NOW))
-                  follow('stopped', one.queue, job, one.id, false, nil, reason)
-                  retain(job, keep, false)
-                end
-                for _, one in ipairs(running(job)) do
-                  local ours = redis.call('ZSCORE', P .. ':lease:' .. one.queue, job .. ':' .. one.id)
-                  if (only == '' or only == one.id) and (ours or told) then
-                    if ours then stop(one, ours) end
-                    local heard = told and tell(job, one, ours) or 0
-                    out[#out + 1] = { one.id, one.worker, ours and 'stopped' or heard == 0 and 'unheard' or 'asked' }
-                  end
-                end
-                local ended = only ~= '' and field(hash, 'hf_completed_by') == only
-                if #out == 0 and ended and field(hash, 'status') == 'stopped' then
-                  out[1] = { only, field(hash, 'worker_name'), 'stopped' }
-                end
-                return out
-                """)
+        name: "stop", names: Lua.names(with: Stop.self),
+        [
+            Lua.prelude, Lua.lenient, Lua.release, Lua.retain, Lua.span, Lua.record, Lua.count, Lua.leave, Lua.evict,
+            Lua.follow,
+        ] + """
+            local job, only, told, reason = $arg.job, $arg.execution, $arg.tellsWorkers == '1', $arg.reason
+            local hash, out = $key.job(job), {}
+            if redis.call('EXISTS', hash) == 0 then return $reply.missing end
+            local function stop(one, ours)
+              local keep = span(field(hash, $field.failureTTL), 31536000)
+              evict(job, one, ours)
+              redis.call('HSET', hash, $field.status, $status.stopped, $field.endedAt, ISO, $field.completedBy, one.id)
+              redis.call('ZADD', $key.failed(one.queue), keep < 0 and keep or SEC + keep, job)
+              record(job, keep, $resultField.type, $resultType.failed, $resultField.worker, one.worker, $
+                $resultField.failure, reason,
+                $resultField.execution, one.id, $resultField.startedAt, one.started == '' and STAMP or one.started,
+                $resultField.endedAt, STAMP)
+              count(one.worker, 0, 1, NOW - (tonumber(one.started) or NOW))
+              follow('stopped', one.queue, job, one.id, false, nil, reason)
+              retain(job, keep, false)
+            end
+            for _, one in ipairs(running(job)) do
+              local ours = redis.call('ZSCORE', $key.lease(one.queue), job .. ':' .. one.id)
+              if (only == '' or only == one.id) and (ours or told) then
+                if ours then stop(one, ours) end
+                local heard = told and tell(job, one, ours) or 0
+                out[#out + 1] = { one.id, one.worker, ours and $reply.stopped or heard == 0 and $reply.unheard $
+                  or $reply.asked }
+              end
+            end
+            local ended = only ~= '' and field(hash, $field.completedBy) == only
+            if #out == 0 and ended and field(hash, $field.status) == $status.stopped then
+              out[1] = { only, field(hash, $field.worker), $reply.stopped }
+            end
+            return out
+            """)
+
+    enum Delete: String, ScriptParameter { case job, evenIfRunning, freesDependents }
 
     /// Deletes a job, its results and all its entries in lists.
     ///
@@ -73,30 +83,29 @@ extension JobScripts {
     /// Atomic. A running execution loses its lease: its outcome is refused, and its worker is told to stop the handler.
     /// Keys of the wrong type are left alone.
     static let delete = RedisScript(
-        name: "delete",
-        Lua.prelude + Lua.lenient + Lua.release + Lua.push + Lua.wake + Lua.leave + Lua.evict + Lua.settle
-            + Lua.disown + """
-                local job, force, free = ARGV[2], ARGV[3] == '1', ARGV[4] == '1'
-                local hash = P .. ':job:' .. job
-                if redis.call('EXISTS', hash) == 0 then return { 'missing' } end
-                local queue, limited = field(hash, 'origin'), field(hash, 'rate_limit_key') ~= ''
-                local executions = running(job)
-                if #executions > 0 and not force then return { 'started' } end
-                -- A broken key must not stop the deletion in the middle: the rest of the job could not be found any
-                -- more.
-                forgive()
-                for _, one in ipairs(executions) do
-                  local ours = call('ZSCORE', P .. ':lease:' .. one.queue, job .. ':' .. one.id)
-                  evict(job, one, ours)
-                  tell(job, one, ours)
-                end
-                leave(queue, job)
-                forsake(job)
-                disown(job)
-                local enqueued, waiting, entries = settle(job, free)
-                call('UNLINK', hash, P .. ':results:' .. job, hash .. ':dependents',
-                  P .. ':job::' .. job .. ':dependencies')
-                if #executions == 0 or not limited then call('UNLINK', P .. ':executions:' .. job) end
-                return { 'deleted', enqueued, waiting, entries }
-                """)
+        name: "delete", names: Lua.names(with: Delete.self),
+        [Lua.prelude, Lua.lenient, Lua.release, Lua.push, Lua.wake, Lua.leave, Lua.evict, Lua.settle, Lua.disown] + """
+            local job, force, free = $arg.job, $arg.evenIfRunning == '1', $arg.freesDependents == '1'
+            local hash = $key.job(job)
+            if redis.call('EXISTS', hash) == 0 then return { $reply.missing } end
+            local queue, limited = field(hash, $field.origin), field(hash, $field.limit) ~= ''
+            local executions = running(job)
+            if #executions > 0 and not force then return { $reply.started } end
+            -- A broken key must not stop the deletion in the middle: the rest of the job could not be found any
+            -- more.
+            forgive()
+            for _, one in ipairs(executions) do
+              local ours = call('ZSCORE', $key.lease(one.queue), job .. ':' .. one.id)
+              evict(job, one, ours)
+              tell(job, one, ours)
+            end
+            leave(queue, job)
+            forsake(job)
+            disown(job)
+            local enqueued, waiting, entries = settle(job, free)
+            call('UNLINK', hash, $key.results(job), hash .. $tail.dependents,
+              $key.dependencies(job))
+            if #executions == 0 or not limited then call('UNLINK', $key.executions(job)) end
+            return { $reply.deleted, enqueued, waiting, entries }
+            """)
 }

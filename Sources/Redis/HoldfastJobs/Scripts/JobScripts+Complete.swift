@@ -8,6 +8,18 @@ extension JobScripts {
     /// before it sends anything new, so one batch (``WorkerStateMachine/maximumBatch``) would be enough.
     static let keptMarks = 1024
 
+    enum Complete: String, ScriptParameter { case worker, sections }
+
+    enum SuccessSection: String, ScriptParameter { case queue, keep, ran, count }
+
+    enum PlainSuccess: String, ScriptParameter { case job, execution, started, value }
+
+    enum Outcome: String, ScriptParameter { case queue, job, execution, started, ran, kind, value, rule, keep }
+
+    static let completeNames: LuaNames =
+        Lua.names(with: Complete.self) + SuccessSection.names("section", from: 0)
+        + PlainSuccess.names("success", from: 0) + Outcome.names("one", of: "one", from: 1)
+
     /// Records the outcomes of a batch of executions. Each is recorded only if the execution is still registered.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -43,104 +55,105 @@ extension JobScripts {
     /// A plain success costs four commands, or none if its result is not kept. Most outcomes are plain successes.
     /// Everything else is done once per batch.
     static let complete = RedisScript(
-        name: "complete", minimumVersion: minimumVersion, feature: feature,
-        Lua.prelude + Lua.lenient + Lua.count + Lua.plainSuccess + Lua.attempt + Lua.push + Lua.retain + Lua.span
-            + Lua.record + Lua.wake + Lua.follow + Lua.prune + Lua.fail + Lua.outcome + Lua.retry + Lua.success
-                + """
-                local groups, verdicts, held, holds = {}, {}, {}, {}
-                for number, one in ipairs(outcomes) do
-                  local group = groups[one[1]] or { numbers = {}, members = {}, held = {} }
-                  groups[one[1]] = group
-                  group.numbers[#group.numbers + 1] = number
-                  group.members[#group.numbers] = one[2] .. ':' .. one[3]
+        name: "complete", minimumVersion: minimumVersion, feature: feature, names: completeNames,
+        [
+            Lua.prelude, Lua.lenient, Lua.count, Lua.plainSuccess, Lua.attempt, Lua.push, Lua.retain, Lua.span,
+            Lua.record, Lua.wake, Lua.follow, Lua.prune, Lua.fail, Lua.outcome, Lua.retry, Lua.success,
+        ] + """
+            local groups, verdicts, held, holds = {}, {}, {}, {}
+            for number, one in ipairs(outcomes) do
+              local group = groups[$one.queue] or { numbers = {}, members = {}, held = {} }
+              groups[$one.queue] = group
+              group.numbers[#group.numbers + 1] = number
+              group.members[#group.numbers] = $one.job .. ':' .. $one.execution
+            end
+            for queue, group in pairs(groups) do
+              local scores = call('ZMSCORE', $key.wip(queue), unpack(group.members))
+              for index, number in ipairs(group.numbers) do
+                \(completionGuard)
+                if mine then
+                  holds[number] = true
+                  group.held[#group.held + 1] = group.members[index]
+                else
+                  verdicts[number] = past(outcomes[number][$#one.job], outcomes[number][$#one.execution])
                 end
-                for queue, group in pairs(groups) do
-                  local scores = call('ZMSCORE', P .. ':wip:' .. queue, unpack(group.members))
-                  for index, number in ipairs(group.numbers) do
-                    \(completionGuard)
-                    if mine then
-                      holds[number] = true
-                      group.held[#group.held + 1] = group.members[index]
-                    else
-                      verdicts[number] = past(outcomes[number][2], outcomes[number][3])
-                    end
-                  end
+              end
+            end
+            for number = 1, #outcomes do
+              if holds[number] then held[#held + 1] = number end
+            end
+            local complete, recorded, executions, members = true, false, {}, {}
+            if #held > 0 then
+              local hashes, relations = {}, {}
+              for index, number in ipairs(held) do
+                local job = outcomes[number][$#one.job]
+                local hash = $key.job(job)
+                hashes[index] = hash
+                relations[2 * index - 1] = hash .. $tail.dependents
+                relations[2 * index] = $key.dependencies(job)
+                members[index] = job .. ':' .. outcomes[number][$#one.execution]
+                executions[index] = $key.execution(members[index])
+              end
+              complete = call('EXISTS', unpack(hashes)) == #held
+              alone = call('EXISTS', $key.wakes, unpack(relations)) == 0
+              recorded = call('EXISTS', unpack(executions)) > 0
+            end
+            forgive()
+            settlePlain()
+            if #held > 0 then
+              for queue, group in pairs(groups) do
+                if #group.held > 0 then
+                  call('ZREM', $key.wip(queue), unpack(group.held))
+                  call('ZREM', $key.lease(queue), unpack(group.held))
                 end
-                for number = 1, #outcomes do
-                  if holds[number] then held[#held + 1] = number end
+              end
+              call('SREM', $key.claims(worker), unpack(members))
+              if recorded then
+                call('SREM', $key.workerExecutions(worker), unpack(members))
+                call('DEL', unpack(executions))
+                for _, number in ipairs(held) do
+                  local one = outcomes[number]
+                  call('ZREM', $key.executions($one.job), $one.execution)
                 end
-                local complete, recorded, executions, members = true, false, {}, {}
-                if #held > 0 then
-                  local hashes, relations = {}, {}
-                  for index, number in ipairs(held) do
-                    local job = outcomes[number][2]
-                    local hash = P .. ':job:' .. job
-                    hashes[index] = hash
-                    relations[2 * index - 1] = hash .. ':dependents'
-                    relations[2 * index] = P .. ':job::' .. job .. ':dependencies'
-                    members[index] = job .. ':' .. outcomes[number][3]
-                    executions[index] = P .. ':execution:' .. members[index]
-                  end
-                  complete = call('EXISTS', unpack(hashes)) == #held
-                  alone = call('EXISTS', P .. ':hf:wakes', unpack(relations)) == 0
-                  recorded = call('EXISTS', unpack(executions)) > 0
+              end
+              for _, number in ipairs(held) do
+                local one = outcomes[number]
+                local hash = $key.job($one.job)
+                if not complete and call('EXISTS', hash) == 0 then
+                  verdicts[number] = $reply.gone
+                elseif $one.kind ~= 'return' then
+                  -- A job with a limit has no `keep`.
+                  local key = $one.keep == '' and field(hash, $field.limit) or ''
+                  -- Python can cancel a job while it runs. Then it is not run again and frees no dependents.
+                  verdicts[number] = field(hash, $field.status) == $status.canceled and $reply.stale
+                    or attempt(settle[$one.kind], unpack(one))
+                    -- Running it again would repeat its effects and end the same way. So it fails, if it can.
+                    or attempt(failed, $one.queue, $one.job, $one.execution, $one.started,
+                      '\(JobResult.encode(failure: unrecordable))')
+                  if key ~= '' then vacate($one.job, key) end
                 end
-                forgive()
-                settlePlain()
-                if #held > 0 then
-                  for queue, group in pairs(groups) do
-                    if #group.held > 0 then
-                      call('ZREM', P .. ':wip:' .. queue, unpack(group.held))
-                      call('ZREM', P .. ':lease:' .. queue, unpack(group.held))
-                    end
-                  end
-                  call('SREM', P .. ':claims:' .. worker, unpack(members))
-                  if recorded then
-                    call('SREM', P .. ':worker:' .. worker .. ':executions', unpack(members))
-                    call('DEL', unpack(executions))
-                    for _, number in ipairs(held) do
-                      local one = outcomes[number]
-                      call('ZREM', P .. ':executions:' .. one[2], one[3])
-                    end
-                  end
-                  for _, number in ipairs(held) do
-                    local one = outcomes[number]
-                    local hash = P .. ':job:' .. one[2]
-                    if not complete and call('EXISTS', hash) == 0 then
-                      verdicts[number] = 'gone'
-                    elseif one[6] ~= 'return' then
-                      -- A job with a limit has no `keep`.
-                      local key = one[9] == '' and field(hash, 'rate_limit_key') or ''
-                      -- Python can cancel a job while it runs. Then it is not run again and frees no dependents.
-                      verdicts[number] = field(hash, 'status') == 'canceled' and 'stale'
-                        or attempt(settle[one[6]], unpack(one))
-                        -- Running it again would repeat its effects and end the same way. So it fails, if it can.
-                        or attempt(failed, one[1], one[2], one[3], one[4],
-                          '\(JobResult.encode(failure: unrecordable))')
-                      if key ~= '' then vacate(one[2], key) end
-                    end
-                  end
-                  for index = #held, 1, -1 do
-                    local one = outcomes[held[index]]
-                    verdicts[held[index]] = verdicts[held[index]] or back(one[1], one[2], one[3], one[7])
-                  end
-                  for queue, entries in pairs(finished) do
-                    call('ZADD', P .. ':finished:' .. queue, unpack(entries))
-                  end
-                  if #dropped > 0 then call('DEL', unpack(dropped)) end
-                  if #marks > 0 then remember(marks) end
-                end
-                if #held > 0 or successes > 0 then count(worker, successes, failures, spent) end
-                local out, number = { trouble }, 0
-                for place, section in ipairs(sections) do
-                  local list = {}
-                  for index = 1, section.isPlain and 0 or section.n do list[index] = verdicts[number + index] end
-                  number = number + #list
-                  out[place + 1] = section.isPlain and 'finished' or list
-                end
-                for index = number + 1, #outcomes do out[#out + 1] = verdicts[index] end
-                return out
-                """)
+              end
+              for index = #held, 1, -1 do
+                local one = outcomes[held[index]]
+                verdicts[held[index]] = verdicts[held[index]] or back($one.queue, $one.job, $one.execution, $one.value)
+              end
+              for queue, entries in pairs(finished) do
+                call('ZADD', $key.finished(queue), unpack(entries))
+              end
+              if #dropped > 0 then call('DEL', unpack(dropped)) end
+              if #marks > 0 then remember(marks) end
+            end
+            if #held > 0 or successes > 0 then count(worker, successes, failures, spent) end
+            local out, number = { trouble }, 0
+            for place, section in ipairs(sections) do
+              local list = {}
+              for index = 1, section.isPlain and 0 or section.n do list[index] = verdicts[number + index] end
+              number = number + #list
+              out[place + 1] = section.isPlain and $reply.finished or list
+            end
+            for index = number + 1, #outcomes do out[#out + 1] = verdicts[index] end
+            return out
+            """)
 
     static let unrecordable =
         "its outcome could not be recorded, because its record holds unexpected values: see the worker's log"

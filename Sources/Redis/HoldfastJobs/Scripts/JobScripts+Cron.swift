@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension JobScripts {
+    enum CronDefine: String, ScriptParameter { case name, entry, due, mostEntries }
+
     /// Defines a cron entry.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -11,14 +13,14 @@ extension JobScripts {
     /// Atomic: an entry and its due time change together. If the schedule and the zone are unchanged, the due time
     /// stays, so a restart neither drops nor moves a tick. A paused entry stays paused.
     static let cronDefine = RedisScript(
-        name: "cronDefine",
+        name: "cronDefine", names: Lua.names(with: CronDefine.self),
         """
-        local P, name, entry, due = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
-        local table, times = P .. ':hf:cron', P .. ':hf:cron:next'
+        local P, name, entry, due = $prefix, $arg.name, $arg.entry, $arg.due
+        local table, times = $key.cron, $key.cronTimes
         local old = redis.call('HGET', table, name)
-        if not old and redis.call('HLEN', table) >= tonumber(ARGV[5]) then return 0 end
+        if not old and redis.call('HLEN', table) >= tonumber($arg.mostEntries) then return 0 end
         redis.call('HSET', table, name, entry)
-        if redis.call('SISMEMBER', table .. ':paused', name) == 1 then return 1 end
+        if redis.call('SISMEMBER', table .. $tail.cronPaused, name) == 1 then return 1 end
         local valid, before = pcall(cjson.decode, old or '')
         local now = cjson.decode(entry)
         if valid and type(before) == 'table' and before.schedule == now.schedule and before.zone == now.zone
@@ -26,6 +28,8 @@ extension JobScripts {
         if due == '' then redis.call('ZREM', times, name) else redis.call('ZADD', times, due, name) end
         return 1
         """)
+
+    enum CronRemove: String, ScriptParameter { case name }
 
     /// Removes a cron entry and its history. Its jobs stay.
     ///
@@ -35,15 +39,17 @@ extension JobScripts {
     ///
     /// Atomic, so that no scheduler sees half of it.
     static let cronRemove = RedisScript(
-        name: "cronRemove",
+        name: "cronRemove", names: Lua.names(with: CronRemove.self),
         """
-        local P, name = ARGV[1], ARGV[2]
-        redis.call('ZREM', P .. ':hf:cron:next', name)
-        redis.call('SREM', P .. ':hf:cron:paused', name)
-        redis.call('ZREM', P .. ':cron_jobs', name)
-        redis.call('DEL', P .. ':cron_job:' .. name .. ':jobs')
-        return redis.call('HDEL', P .. ':hf:cron', name)
+        local P, name = $prefix, $arg.name
+        redis.call('ZREM', $key.cronTimes, name)
+        redis.call('SREM', $key.cronPaused, name)
+        redis.call('ZREM', $key.cronJobs, name)
+        redis.call('DEL', $key.cronHistory(name))
+        return redis.call('HDEL', $key.cron, name)
         """)
+
+    enum CronPause: String, ScriptParameter { case name, pauses, due }
 
     /// Pauses a cron entry, or resumes it.
     ///
@@ -53,18 +59,20 @@ extension JobScripts {
     ///
     /// Atomic: no tick follows the pause.
     static let cronPause = RedisScript(
-        name: "cronPause",
+        name: "cronPause", names: Lua.names(with: CronPause.self),
         """
-        local table, name = ARGV[1] .. ':hf:cron', ARGV[2]
+        local table, name = $prefix .. $head.cron, $arg.name
         if redis.call('HEXISTS', table, name) == 0 then return 0 end
-        if ARGV[3] == '1' then
-          redis.call('SADD', table .. ':paused', name)
-          redis.call('ZREM', table .. ':next', name)
-        elseif redis.call('SREM', table .. ':paused', name) == 1 and ARGV[4] ~= '' then
-          redis.call('ZADD', table .. ':next', ARGV[4], name)
+        if $arg.pauses == '1' then
+          redis.call('SADD', table .. $tail.cronPaused, name)
+          redis.call('ZREM', table .. $tail.cronTimes, name)
+        elseif redis.call('SREM', table .. $tail.cronPaused, name) == 1 and $arg.due ~= '' then
+          redis.call('ZADD', table .. $tail.cronTimes, $arg.due, name)
         end
         return 1
         """)
+
+    enum CronDue: String, ScriptParameter { case most }
 
     /// Finds the cron entries that are due.
     ///
@@ -75,14 +83,14 @@ extension JobScripts {
     ///
     /// Atomic, so that the times match the entries.
     static let cronDue = RedisScript(
-        name: "cronDue",
-        Lua.prelude + """
-            local times, out = P .. ':hf:cron:next', { STAMP, '' }
-            local due = redis.call('ZRANGEBYSCORE', times, '-inf', NOW, 'WITHSCORES', 'LIMIT', 0, tonumber(ARGV[2]))
+        name: "cronDue", names: Lua.names(with: CronDue.self),
+        [Lua.prelude] + """
+            local times, out = $key.cronTimes, { STAMP, '' }
+            local due = redis.call('ZRANGEBYSCORE', times, '-inf', NOW, 'WITHSCORES', 'LIMIT', 0, tonumber($arg.most))
             for index = 1, #due, 2 do
-              local entry = redis.call('HGET', P .. ':hf:cron', due[index])
+              local entry = redis.call('HGET', $key.cron, due[index])
               -- An earlier release gives a time to a paused entry when it defines it again.
-              if entry and redis.call('SISMEMBER', P .. ':hf:cron:paused', due[index]) == 0 then
+              if entry and redis.call('SISMEMBER', $key.cronPaused, due[index]) == 0 then
                 out[#out + 1] = { due[index], due[index + 1], entry }
               else
                 redis.call('ZREM', times, due[index])
@@ -95,8 +103,11 @@ extension JobScripts {
             """)
 
     /// The line that gives a tick to one scheduler only. A test removes it, and shows what happens then.
-    static let tickGuard =
-        "if tonumber(redis.call('ZSCORE', times, name)) ~= tonumber(due) then return 'taken' end"
+    static let tickGuard: LuaFragment = LuaFragment(
+        needs: "due name times", names: Lua.names,
+        "if tonumber(redis.call('ZSCORE', times, name)) ~= tonumber(due) then return $reply.taken end")
+
+    enum CronTick: String, ScriptParameter { case name, entry, due, next, queue, job, placement }
 
     /// Enqueues the job of a cron entry that is due, and sets when the entry is due next.
     ///
@@ -111,32 +122,32 @@ extension JobScripts {
     /// Atomic: a tick creates one job, however many schedulers run, with or without a leader. Also keeps RQ's history
     /// of the entry (`rq:cron_jobs`, `rq:cron_job:<name>:jobs`, 1000 ids, a year).
     static let cronTick = RedisScript(
-        name: "cronTick",
-        Lua.prelude + Lua.lenient + Lua.append + Lua.limits + Lua.standing + Lua.create + """
-            local name, entry, due, after, queue, job = ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
-            local times, extras = P .. ':hf:cron:next', ARGV[8] ~= '' and cjson.decode(ARGV[8]) or NOTHING
-            if redis.call('HGET', P .. ':hf:cron', name) ~= entry then return 'taken' end
+        name: "cronTick", names: Lua.names(with: CronTick.self),
+        [Lua.prelude, Lua.lenient, Lua.append, Lua.limits, Lua.standing, Lua.create] + """
+            local name, entry, due, after, queue, job = $arg.name, $arg.entry, $arg.due, $arg.next, $arg.queue, $arg.job
+            local times, extras = $key.cronTimes, $arg.placement ~= '' and cjson.decode($arg.placement) or NOTHING
+            if redis.call('HGET', $key.cron, name) ~= entry then return $reply.taken end
             \(tickGuard)
             if job == '' then
               redis.call('ZADD', times, after, name)
-              return 'moved'
+              return $reply.moved
             end
             local state = standing(job)
             local live = state == 'live' or (extras.unique and liveHolder(extras.unique))
             local made = { queue = queue, id = job, over = state == 'over', extras = extras,
-              fields = { unpack(ARGV, 9) } }
+              fields = { unpack(ARGV, $#arg.rest) } }
             local problem = not live and misfit(made, {})
             if problem then return problem end
             if after == '' then redis.call('ZREM', times, name) else redis.call('ZADD', times, after, name) end
-            if live then return 'live' end
+            if live then return $reply.live end
             create(made, {})
             flush()
-            local history = P .. ':cron_job:' .. name .. ':jobs'
-            redis.call('ZADD', P .. ':cron_jobs', SEC, name)
+            local history = $key.cronHistory(name)
+            redis.call('ZADD', $key.cronJobs, SEC, name)
             redis.call('ZADD', history, SEC, job)
             redis.call('ZREMRANGEBYRANK', history, 0, -1001)
             redis.call('EXPIRE', history, 31536000)
-            return 'enqueued'
+            return $reply.enqueued
             """)
 
     static let cron = [cronDefine, cronRemove, cronPause, cronDue, cronTick]

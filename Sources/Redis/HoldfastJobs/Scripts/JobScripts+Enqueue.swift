@@ -5,6 +5,15 @@ extension JobScripts {
     /// then.
     static let uniqueGuard = "local holder = extras.unique and liveHolder(extras.unique)"
 
+    enum Enqueue: String, ScriptParameter { case queue }
+
+    /// The beginning of a section, and each job behind its shared fields.
+    enum SectionHead: String, ScriptParameter { case placement, jobs, sharedArguments }
+    enum SectionJob: String, ScriptParameter { case id, data, description }
+
+    private static let sectionNames: LuaNames =
+        Lua.names + SectionHead.names("section", from: 0) + SectionJob.names("job", from: 0)
+
     /// Enqueues jobs of one queue: all or none.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -28,81 +37,94 @@ extension JobScripts {
     ///
     /// Most jobs have new ids and go to the end of the queue. They cost one command each.
     static let enqueue = RedisScript(
-        name: "enqueue",
-        Lua.prelude + Lua.lenient + Lua.append + readSections(from: 3) + refuseGuarded + enqueuePlainly + Lua.limits
-            + Lua.standing + Lua.create + judgeSections() + """
-                local out = { 'ok' }
-                for index, job in ipairs(jobs) do
-                  out[index + 1] = renamed[job.id] or job.id
-                  if not renamed[job.id] then create(job, renamed) end
-                end
-                flush()
-                return next(renamed) and out or { 'ok' }
-                """)
+        name: "enqueue", names: Lua.names,
+        [
+            Lua.prelude, Lua.lenient, Lua.append, readSections(behind: Enqueue.self), refuseGuarded, enqueuePlainly,
+            Lua.limits, Lua.standing, Lua.create, judgeSections(),
+        ] + """
+            local out = { $reply.ok }
+            for index, job in ipairs(jobs) do
+              out[index + 1] = renamed[job.id] or job.id
+              if not renamed[job.id] then create(job, renamed) end
+            end
+            flush()
+            return next(renamed) and out or { $reply.ok }
+            """)
 
     /// After the sections have been read, `at` is the place of the argument that follows them.
-    private static let refuseGuarded: String = """
-        if ARGV[at] and call('SISMEMBER', P .. ':hf:guarded', ARGV[at]) == 1 then return { 'guarded' } end
-
+    private static let refuseGuarded: LuaFragment = LuaFragment(
+        needs: "P at call", names: Lua.names,
         """
+        if ARGV[at] and call('SISMEMBER', $key.guarded, ARGV[at]) == 1 then return { $reply.guarded } end
 
-    /// Reads the sections that begin at `ARGV[start]`, and the ids of their jobs.
-    static func readSections(from start: Int) -> String {
-        """
-        local queue, sections, ids, hashes, plain, at = ARGV[2], {}, {}, {}, true, \(start)
-        local records, count, last = P .. ':job:', 0, #ARGV
-        while at < last do
-          local first = at + 3 + tonumber(ARGV[at + 2])
-          local section = { placement = ARGV[at], shared = at + 3, first = first,
-            last = first + 3 * tonumber(ARGV[at + 1]) - 1 }
-          sections[#sections + 1] = section
-          plain = plain and section.placement == ''
-          for place = first, section.last, 3 do
-            count = count + 1
-            ids[count], hashes[count] = ARGV[place], records .. ARGV[place]
-          end
-          at = section.last + 1
-        end
+        """)
 
-        """
+    /// Reads the sections behind these parameters, and the ids of their jobs.
+    static func readSections(behind parameters: (some ScriptParameter).Type) -> LuaFragment {
+        LuaFragment(
+            needs: "P", defines: "queue sections ids hashes plain at records count last",
+            names: sectionNames + parameters.names(from: 2),
+            """
+            local queue, sections, ids, hashes, plain, at = $arg.queue, {}, {}, {}, true, $#arg.rest
+            local records, count, last = P .. $head.job, 0, #ARGV
+            while at < last do
+              local first = at + $#section + tonumber($section.sharedArguments(at))
+              local section = { placement = $section.placement(at), shared = at + $#section, first = first,
+                last = first + $#job * tonumber($section.jobs(at)) - 1 }
+              sections[#sections + 1] = section
+              plain = plain and section.placement == ''
+              for place = first, section.last, $#job do
+                count = count + 1
+                ids[count], hashes[count] = $job.id(place), records .. $job.id(place)
+              end
+              at = section.last + 1
+            end
+
+            """)
     }
 
     /// Refuses the jobs if one of them is live, or if a key has the wrong type. Nothing is written before.
     /// - Parameter renamed: In Lua, the jobs of earlier pieces that were replaced by live ones.
-    static func judgeSections(renamed: String = "{}") -> String {
-        """
-        local live, jobs, renamed = { 'live' }, {}, \(renamed)
-        for _, section in ipairs(sections) do
-          local extras = section.placement ~= '' and cjson.decode(section.placement) or NOTHING
-          for at = section.first, section.last, 3 do
-            local job = ARGV[at]
-            \(IDReservation.check(.job, id: "job", token: "extras.reservation"))
-            \(uniqueGuard)
-            local state = standing(job)
-            local isKept = extras.once and state == 'over' and (not extras.generation or actual(job) == 'finished'
-              or (tonumber(field(P .. ':job:' .. job, 'hf_generation')) or 0) >= extras.generation)
-            if state == 'live' or isKept then live[#live + 1] = job end
-            if holder and holder ~= job then
-              if extras.adopt then renamed[job] = holder else live[#live + 1] = holder end
+    static func judgeSections(renamed: String = "{}") -> LuaFragment {
+        LuaFragment(
+            needs: "NOTHING P actual field liveHolder misfit queue sections standing", defines: "live jobs renamed",
+            names: sectionNames + Stage.names(from: 2),
+            """
+            local live, jobs, renamed = { $reply.live }, {}, \(renamed)
+            for _, section in ipairs(sections) do
+              local extras = section.placement ~= '' and cjson.decode(section.placement) or NOTHING
+              for at = section.first, section.last, $#job do
+                local job = $job.id(at)
+                \(IDReservation.check(.job, id: "job", token: "extras.reservation"))
+                \(uniqueGuard)
+                local state = standing(job)
+                local isKept = extras.once and state == 'over' and (not extras.generation $
+                  or actual(job) == $status.finished
+                  or (tonumber(field($key.job(job), $field.generation)) or 0) >= extras.generation)
+                if state == 'live' or isKept then live[#live + 1] = job end
+                if holder and holder ~= job then
+                  if extras.adopt then renamed[job] = holder else live[#live + 1] = holder end
+                end
+                jobs[#jobs + 1] = { queue = queue, id = job, over = state == 'over', extras = extras,
+                  placement = section.placement,
+                  fields = { $field.data, $job.data(at), $field.description, $job.description(at),
+                    unpack(ARGV, section.shared, section.first - 1) } }
+              end
             end
-            jobs[#jobs + 1] = { queue = queue, id = job, over = state == 'over', extras = extras,
-              placement = section.placement,
-              fields = { 'data', ARGV[at + 1], 'description', ARGV[at + 2],
-                unpack(ARGV, section.shared, section.first - 1) } }
-          end
-        end
-        if #live > 1 then return live end
-        for _, job in ipairs(jobs) do
-          local problem = not renamed[job.id] and misfit(job, renamed)
-          if problem then return problem end
-        end
+            if #live > 1 then return live end
+            for _, job in ipairs(jobs) do
+              local problem = not renamed[job.id] and misfit(job, renamed)
+              if problem then return problem end
+            end
 
-        """
+            """)
     }
 
     /// Enqueues the jobs if all of them have new ids and no placement. The result is the same as that of `create`. One
     /// test for all jobs and no table for each halve the cost.
-    private static let enqueuePlainly = """
+    private static let enqueuePlainly: LuaFragment = LuaFragment(
+        needs: "ISO append closedTo count hashes ids plain queue sections", names: sectionNames,
+        """
         for from = 1, plain and count or 0, \(Lua.chunk) do
           plain = plain and redis.call('EXISTS', unpack(hashes, from, math.min(from + \(Lua.chunk - 1), count))) == 0
         end
@@ -111,17 +133,19 @@ extension JobScripts {
           if problem then return problem end
           for _, section in ipairs(sections) do
             local shared, final = section.shared, section.first - 1
-            for at = section.first, section.last, 3 do
+            for at = section.first, section.last, $#job do
               index = index + 1
-              set('HSET', hashes[index], 'status', 'queued', 'created_at', ISO, 'enqueued_at', ISO,
-                'data', ARGV[at + 1], 'description', ARGV[at + 2], unpack(ARGV, shared, final))
+              set('HSET', hashes[index], $field.status, $status.queued, $field.createdAt, ISO, $field.enqueuedAt, ISO,
+                $field.data, $job.data(at), $field.description, $job.description(at), unpack(ARGV, shared, final))
             end
           end
           append(queue, ids)
-          return { 'ok' }
+          return { $reply.ok }
         end
 
-        """
+        """)
+
+    enum EnqueueCopies: String, ScriptParameter { case queue, job }
 
     /// Puts copies of a job behind it, at the end of its queue. If that job was refused, it deletes the copies.
     ///
@@ -131,14 +155,14 @@ extension JobScripts {
     ///
     /// Runs at the end of the transaction that creates the copies; see ``EnqueueCopies``.
     static let enqueueCopies = RedisScript(
-        name: "enqueueCopies",
+        name: "enqueueCopies", names: Lua.names(with: EnqueueCopies.self),
         """
-        local list, records = ARGV[1] .. ':queue:' .. ARGV[2], ARGV[1] .. ':job:'
-        if redis.call('EXISTS', records .. ARGV[3]) == 0 then
-          for at = 4, #ARGV do redis.call('DEL', records .. ARGV[at]) end
+        local list, records = $prefix .. $head.queue .. $arg.queue, $prefix .. $head.job
+        if redis.call('EXISTS', records .. $arg.job) == 0 then
+          for at = $#arg.rest, #ARGV do redis.call('DEL', records .. ARGV[at]) end
           return 0
         end
-        for from = 4, #ARGV, \(Lua.chunk) do
+        for from = $#arg.rest, #ARGV, \(Lua.chunk) do
           redis.call('RPUSH', list, unpack(ARGV, from, math.min(from + \(Lua.chunk - 1), #ARGV)))
         end
         return 1

@@ -4,6 +4,8 @@ extension JobScripts {
     /// How many expired entries of registries one call of ``repair`` removes.
     static let maximumExpired = 5000
 
+    package enum Renew: String, ScriptParameter { case worker, lease, margin }
+
     /// Renews the leases of a worker's executions.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -18,35 +20,40 @@ extension JobScripts {
     /// is written last, so an error before that renews nothing.
     package static let renew = RedisScript(
         name: "renew",
-        Lua.prelude + Lua.lenient + Lua.attempt + Lua.release + Lua.enrol + """
-            local worker, lease, margin = ARGV[2], tonumber(ARGV[3]) / 1000, tonumber(ARGV[4])
+        names: Lua.names(with: Renew.self)
+            + .list("lease", of: "ARGV", from: 0, ["queue", "job", "execution", "claimed"]),
+        [Lua.prelude, Lua.lenient, Lua.attempt, Lua.release, Lua.enrol] + """
+            local worker, lease, margin = $arg.worker, tonumber($arg.lease) / 1000, tonumber($arg.margin)
             local deadline = NOW + lease
             local score, live = math.ceil(deadline) + margin, math.ceil(lease) + margin + 60
             local function renew(queue, job, execution, claimed)
               local member = job .. ':' .. execution
-              local mine = call('ZSCORE', P .. ':wip:' .. queue, member)
+              local mine = call('ZSCORE', $key.wip(queue), member)
               if not mine then
-                call('SREM', P .. ':claims:' .. worker, member)
+                call('SREM', $key.claims(worker), member)
                 return 0
               end
-              if call('EXISTS', P .. ':job:' .. job) == 0 then
+              if call('EXISTS', $key.job(job)) == 0 then
                 release(queue, job, execution, worker)
                 return 0
               end
-              call('HSET', P .. ':job:' .. job, 'last_heartbeat', ISO)
+              call('HSET', $key.job(job), $field.lastHeartbeat, ISO)
               enrol(job, execution, worker, claimed, score, live)
-              call('ZADD', P .. ':lease:' .. queue, deadline, member)
-              call('ZADD', P .. ':wip:' .. queue, 'XX', score, member)
+              call('ZADD', $key.lease(queue), deadline, member)
+              call('ZADD', $key.wip(queue), 'XX', score, member)
               return 1
             end
             -- A full server refuses a script only if its first write needs memory. This one needs none.
-            call('EXPIRE', P .. ':claims:' .. worker, live + 60)
+            call('EXPIRE', $key.claims(worker), live + 60)
             local out = { '' }
-            for at = 5, #ARGV, 4 do out[#out + 1] = attempt(renew, unpack(ARGV, at, at + 3)) or -1 end
-            call('EXPIRE', P .. ':worker:' .. worker .. ':executions', live + 60)
+            for at = $#arg.rest, #ARGV, $#lease do $
+              out[#out + 1] = attempt(renew, unpack(ARGV, at, at + $($#lease - 1))) or -1 end
+            call('EXPIRE', $key.workerExecutions(worker), live + 60)
             out[1] = trouble
             return out
             """)
+
+    enum Repair: String, ScriptParameter { case most, crashLimit, reason }
 
     /// Takes executions with an expired lease away from their workers, and returns their jobs to the front of the
     /// queue. A job fails instead if this has happened to it too often.
@@ -71,78 +78,77 @@ extension JobScripts {
     /// Also removes finished and failed jobs from their registries when their time is over (``maximumExpired`` at
     /// most), and a few workers with expired records from RQ's lists.
     static let repair = RedisScript(
-        name: "repair",
-        Lua.prelude + Lua.lenient + Lua.attempt + Lua.release + Lua.push
-            + Lua.failing + Lua.countCrash + """
-                forgive()
-                local left, tolerance, reason, out = tonumber(ARGV[2]), tonumber(ARGV[3]), ARGV[4], { '', 0 }
-                local old = \(maximumExpired)
-                local function repair(queue, member, ended)
-                  local job, execution = string.match(member, '^(.+):(%w+)$')
-                  if not job then
-                    call('ZREM', P .. ':wip:' .. queue, member)
-                    call('ZREM', P .. ':lease:' .. queue, member)
-                    return true
-                  end
-                  if not call('ZSCORE', P .. ':wip:' .. queue, member) then
-                    release(queue, job, execution, field(P .. ':execution:' .. member, 'worker_name'))
-                    return true
-                  end
-                  local hash, run = P .. ':job:' .. job, P .. ':execution:' .. member
-                  local worker, started = field(run, 'worker_name'), field(run, 'created_at')
-                  -- An execution without a renewal has no record of its own. The job's record says the same.
-                  if worker == '' then worker = field(hash, 'worker_name') end
-                  if started == '' then started = unix(field(hash, 'started_at')) end
-                  release(queue, job, execution, worker)
-                  local what, crashes = 'dropped', 0
-                  if unfinished(job, queue) and not runs(job, queue) then
-                    local mustFail
-                    crashes, mustFail = countCrash(hash, tolerance)
-                    if mustFail then
-                      fail(queue, job, worker, execution, started, reason)
-                      -- The lost execution did not record this. If its worker comes back, its outcome must be refused,
-                      -- not recognised.
-                      call('HDEL', hash, 'hf_crashes', 'hf_completed_by')
-                      what = 'failed'
-                    elseif abandon(queue, job, worker, execution) then
-                      what = 'failed'
-                    else
-                      push(queue, job, true)
-                      what = 'requeued'
-                    end
-                  end
-                  out[#out + 1] = { queue, job, execution, worker, crashes, what, math.floor((NOW - ended) * 1000) }
-                  return true
+        name: "repair", names: Lua.names(with: Repair.self),
+        [Lua.prelude, Lua.lenient, Lua.attempt, Lua.release, Lua.push, Lua.failing, Lua.countCrash] + """
+            forgive()
+            local left, tolerance, reason, out = tonumber($arg.most), tonumber($arg.crashLimit), $arg.reason, { '', 0 }
+            local old = \(maximumExpired)
+            local function repair(queue, member, ended)
+              local job, execution = string.match(member, '^(.+):(%w+)$')
+              if not job then
+                call('ZREM', $key.wip(queue), member)
+                call('ZREM', $key.lease(queue), member)
+                return true
+              end
+              if not call('ZSCORE', $key.wip(queue), member) then
+                release(queue, job, execution, field($key.execution(member), $executionField.worker))
+                return true
+              end
+              local hash, run = $key.job(job), $key.execution(member)
+              local worker, started = field(run, $executionField.worker), field(run, $executionField.createdAt)
+              -- An execution without a renewal has no record of its own. The job's record says the same.
+              if worker == '' then worker = field(hash, $field.worker) end
+              if started == '' then started = unix(field(hash, $field.startedAt)) end
+              release(queue, job, execution, worker)
+              local what, crashes = $reply.dropped, 0
+              if unfinished(job, queue) and not runs(job, queue) then
+                local mustFail
+                crashes, mustFail = countCrash(hash, tolerance)
+                if mustFail then
+                  fail(queue, job, worker, execution, started, reason)
+                  -- The lost execution did not record this. If its worker comes back, its outcome must be refused,
+                  -- not recognised.
+                  call('HDEL', hash, $field.crashes, $field.completedBy)
+                  what = $reply.failed
+                elseif abandon(queue, job, worker, execution) then
+                  what = $reply.failed
+                else
+                  push(queue, job, true)
+                  what = $reply.requeued
                 end
-                local function expire(registry)
-                  -- Jobs that are kept for ever have the score -1, or infinity.
-                  local kept = call('ZCOUNT', registry, '-inf', '(0') or 0
-                  local over = math.min(call('ZCOUNT', registry, 0, SEC) or 0, old)
-                  if over > 0 then call('ZREMRANGEBYRANK', registry, kept, kept + over - 1) end
-                  old = old - over
+              end
+              out[#out + 1] = { queue, job, execution, worker, crashes, what, math.floor((NOW - ended) * 1000) }
+              return true
+            end
+            local function expire(registry)
+              -- Jobs that are kept for ever have the score -1, or infinity.
+              local kept = call('ZCOUNT', registry, '-inf', '(0') or 0
+              local over = math.min(call('ZCOUNT', registry, 0, SEC) or 0, old)
+              if over > 0 then call('ZREMRANGEBYRANK', registry, kept, kept + over - 1) end
+              old = old - over
+            end
+            local function forget(list)
+              for _, worker in ipairs(call('SRANDMEMBER', list, 5) or {}) do
+                if call('EXISTS', worker) == 0 then call('SREM', list, worker) end
+              end
+            end
+            forget($key.workers)
+            for turn = $#arg.rest, #ARGV do
+              -- Calls begin at different queues, so that a backlog in one holds no other up.
+              local queue = ARGV[$#arg.rest + (turn + USEC) % (#ARGV - $($#arg.rest - 1))]
+              forget($key.queueWorkers(queue))
+              for _, registry in ipairs(call('LLEN', $key.queue(queue)) and { $registry.lease, $registry.wip } or {}) do
+                local late = call('ZRANGEBYSCORE', $key.registry(registry, queue), '-inf', NOW,
+                  'WITHSCORES', 'LIMIT', 0, left) or {}
+                for index = 1, #late, 2 do
+                  -- An execution that cannot be repaired must not make the caller repeat this for ever.
+                  if attempt(repair, queue, late[index], tonumber(late[index + 1])) then left = left - 1 end
                 end
-                local function forget(list)
-                  for _, worker in ipairs(call('SRANDMEMBER', list, 5) or {}) do
-                    if call('EXISTS', worker) == 0 then call('SREM', list, worker) end
-                  end
-                end
-                forget(P .. ':workers')
-                for turn = 5, #ARGV do
-                  -- Calls begin at different queues, so that a backlog in one holds no other up.
-                  local queue = ARGV[5 + (turn + USEC) % (#ARGV - 4)]
-                  forget(P .. ':workers:' .. queue)
-                  for _, registry in ipairs(call('LLEN', P .. ':queue:' .. queue) and { 'lease', 'wip' } or {}) do
-                    local late = call('ZRANGEBYSCORE', P .. ':' .. registry .. ':' .. queue, '-inf', NOW,
-                      'WITHSCORES', 'LIMIT', 0, left) or {}
-                    for index = 1, #late, 2 do
-                      -- An execution that cannot be repaired must not make the caller repeat this for ever.
-                      if attempt(repair, queue, late[index], tonumber(late[index + 1])) then left = left - 1 end
-                    end
-                  end
-                  expire(P .. ':finished:' .. queue)
-                  expire(P .. ':failed:' .. queue)
-                end
-                out[1], out[2] = trouble, (left <= 0 or old <= 0) and 1 or 0
-                return out
-                """)
+              end
+              expire($key.finished(queue))
+              expire($key.failed(queue))
+            end
+            out[1], out[2] = trouble, (left <= 0 or old <= 0) and 1 or 0
+            return out
+            """)
 }

@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension JobScripts {
+    enum Refill: String, ScriptParameter { case interval }
+
     /// Frees the places of jobs that neither wait nor run any more, and admits waiting jobs.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -17,32 +19,33 @@ extension JobScripts {
     /// places at random, so later rounds reach the rest.
     static let refill = RedisScript(
         name: "refill", minimumVersion: minimumVersion, feature: feature,
-        Lua.prelude + Lua.lenient + Lua.limits + """
-            local gate, cursor = P .. ':hf:refill', ARGV[3] or '0'
-            if not ARGV[3] and call('EXISTS', gate) == 1 then return { '', 0, cursor } end
-            if call('EXISTS', P .. ':rl-keys') == 0 then return { '', 0, '0' } end
-            call('SET', gate, '1', 'PX', ARGV[2])
+        names: Lua.names(with: Refill.self) + .macros(["arg.cursor": "ARGV[$#arg.rest]"]),
+        [Lua.prelude, Lua.lenient, Lua.limits] + """
+            local gate, cursor = $key.refill, $arg.cursor or '0'
+            if not $arg.cursor and call('EXISTS', gate) == 1 then return { '', 0, cursor } end
+            if call('EXISTS', $key.limits) == 0 then return { '', 0, '0' } end
+            call('SET', gate, '1', 'PX', $arg.interval)
             call = lenient
-            local page = call('SSCAN', P .. ':rl-keys', cursor, 'COUNT', 100) or { '0', {} }
-            local keys = page[2]
+            local page = call('SSCAN', $key.limits, cursor, 'COUNT', 100) or { '0', {} }
+            local keys = $page.members
             local looks = math.max(1, math.min(100, math.floor(500 / #keys)))
             for turn = 1, #keys do
               local key = keys[(turn + USEC) % #keys + 1]
-              local base = P .. ':rl:' .. key
-              for _, job in ipairs(call('ZRANDMEMBER', base .. ':allowed', looks) or {}) do
-                local status = field(P .. ':job:' .. job, 'status')
-                local isOn = status == 'queued' or status == 'started' or runs(job, '')
-                  or (call('ZCOUNT', P .. ':executions:' .. job, '(' .. STAMP, '+inf') or 0) > 0
-                if not isOn then call('ZREM', base .. ':allowed', job) end
+              local base = $key.limit(key)
+              for _, job in ipairs(call('ZRANDMEMBER', base .. $tail.allowed, looks) or {}) do
+                local status = field($key.job(job), $field.status)
+                local isOn = status == $status.queued or status == $status.started or runs(job, '')
+                  or (call('ZCOUNT', $key.executions(job), '(' .. STAMP, '+inf') or 0) > 0
+                if not isOn then call('ZREM', base .. $tail.allowed, job) end
               end
               fill(key)
-              if call('EXISTS', base .. ':allowed', base .. ':rate_limited') == 0 then
-                call('SREM', P .. ':rl-keys', key)
+              if call('EXISTS', base .. $tail.allowed, base .. $tail.rateLimited) == 0 then
+                call('SREM', $key.limits, key)
                 call('DEL', base)
               end
               if places <= 0 then return { trouble, 1, cursor } end
             end
-            return { trouble, page[1] == '0' and 0 or 1, page[1] }
+            return { trouble, $page.cursor == '0' and 0 or 1, $page.cursor }
             """)
 
     /// Lists limits.
@@ -53,16 +56,17 @@ extension JobScripts {
     ///
     /// Reads only. Atomic, so the numbers of a limit are consistent. Keys that cannot be read count as empty.
     static let listLimits = RedisScript(
-        name: "listLimits",
-        Lua.prelude + Lua.lenient + """
+        name: "listLimits", names: Lua.names,
+        [Lua.prelude, Lua.lenient] + """
             local out = {}
             call = lenient
-            for at = 2, #ARGV do
+            for at = $#arg.rest, #ARGV do
               local key = ARGV[at]
-              local base = P .. ':rl:' .. key
-              local known = call('HMGET', base, 'concurrency', 'hf_interval', 'hf_burst') or {}
-              out[#out + 1] = { key, known[1] or '', known[2] or '', known[3] or '',
-                call('ZCARD', base .. ':allowed') or 0, call('ZCARD', base .. ':rate_limited') or 0 }
+              local base = $key.limit(key)
+              local known = call('HMGET', base, $list(known: $limitField.concurrency, $limitField.interval, $
+                $limitField.burst)) or {}
+              out[#out + 1] = { key, $known.concurrency or '', $known.interval or '', $known.burst or '',
+                call('ZCARD', base .. $tail.allowed) or 0, call('ZCARD', base .. $tail.rateLimited) or 0 }
             end
             return out
             """)

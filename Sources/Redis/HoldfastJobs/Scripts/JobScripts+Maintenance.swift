@@ -1,6 +1,8 @@
 package import HoldfastRedis
 
 extension JobScripts {
+    enum Promote: String, ScriptParameter { case most }
+
     /// Moves scheduled jobs that are due into their queues, and dependents that a Python worker has left behind.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -17,43 +19,45 @@ extension JobScripts {
     /// Atomic, so two workers never enqueue a job twice. A job that is gone, is canceled or waits elsewhere only loses
     /// its entry. If a queue's key has the wrong type, its jobs stay scheduled until it can take jobs again.
     package static let promote = RedisScript(
-        name: "promote",
-        Lua.prelude + Lua.lenient + Lua.push + Lua.takeTurn + """
+        name: "promote", names: Lua.names(with: Promote.self),
+        [Lua.prelude, Lua.lenient, Lua.push, Lua.takeTurn] + """
             forgive()
-            local moved, left = 0, tonumber(ARGV[2])
+            local moved, left = 0, tonumber($arg.most)
             local function move(queue, registry, from)
-              local key = P .. ':' .. registry .. ':' .. queue
+              local key = $key.registry(registry, queue)
               local due = call('ZRANGEBYSCORE', key, '-inf', NOW, 'LIMIT', 0, left) or {}
-              if #due > 0 and from == 'scheduled' and call('EXISTS', P .. ':scheduler-lock:' .. queue) == 1 then
+              if #due > 0 and from == $status.scheduled and call('EXISTS', $key.schedulerLock(queue)) == 1 then
                 return
               end
               for _, job in ipairs(due) do
                 left = left - (call('ZREM', key, job) or 0)
-                local hash = P .. ':job:' .. job
-                local status = field(hash, 'status')
+                local hash = $key.job(job)
+                local status = field(hash, $field.status)
                 -- Python can also schedule an ended job without a change of its record.
-                local ended = from == 'scheduled' and (status == 'finished' or status == 'failed')
+                local ended = from == $status.scheduled and (status == $status.finished or status == $status.failed)
                 if status == from or ended or counts(job, queue, status) then
                   revive(job, queue, status)
-                  local again = field(hash, 'ended_at') ~= '' and field(hash, 'enqueue_at_front_on_retry') == '1'
-                  push(queue, job, again or field(hash, 'enqueue_at_front') == '1')
-                  local name = call('HGET', hash, 'hf_name')
-                  if name and call('LINDEX', P .. ':queue:' .. queue, -1) == job then takeTurn(queue, job, name) end
+                  local again = field(hash, $field.endedAt) ~= '' and field(hash, $field.atFrontOnRetry) == '1'
+                  push(queue, job, again or field(hash, $field.atFront) == '1')
+                  local name = call('HGET', hash, $field.name)
+                  if name and call('LINDEX', $key.queue(queue), -1) == job then takeTurn(queue, job, name) end
                   startTTL(hash)
                   moved = moved + 1
                 end
               end
             end
-            for turn = 3, #ARGV do
+            for turn = $#arg.rest, #ARGV do
               -- Calls begin at different queues, so that a backlog in one holds no other up.
-              local queue = ARGV[3 + (turn + USEC) % (#ARGV - 2)]
-              if left > 0 and call('LLEN', P .. ':queue:' .. queue) then
-                move(queue, 'scheduled', 'scheduled')
-                if left > 0 then move(queue, 'ready', 'ready_to_enqueue') end
+              local queue = ARGV[$#arg.rest + (turn + USEC) % (#ARGV - $($#arg.rest - 1))]
+              if left > 0 and call('LLEN', $key.queue(queue)) then
+                move(queue, $registry.scheduled, $status.scheduled)
+                if left > 0 then move(queue, $registry.ready, $status.readyToEnqueue) end
               end
             end
             return { trouble, moved, left > 0 and 0 or 1 }
             """)
+
+    enum Sweep: String, ScriptParameter { case uniqueKeys, groups, members }
 
     /// Removes what expired or deleted records have left behind: unique keys, members of groups, and empty groups.
     ///
@@ -66,31 +70,31 @@ extension JobScripts {
     /// depend on the amount of data. The caller repeats it while `again` is 1, as Redis does to expire its keys.
     /// Nothing depends on the leftovers being removed.
     static let sweep = RedisScript(
-        name: "sweep", minimumVersion: minimumVersion, feature: feature,
-        Lua.prelude + Lua.lenient + """
+        name: "sweep", minimumVersion: minimumVersion, feature: feature, names: Lua.names(with: Sweep.self),
+        [Lua.prelude, Lua.lenient] + """
             forgive()
             local again = 0
             local function judge(looked, removed)
               if looked > 0 and removed * 4 >= looked then again = 1 end
             end
-            local function gone(job) return not job or call('EXISTS', P .. ':job:' .. job) == 0 end
-            local keys, removed = call('HRANDFIELD', P .. ':hf:unique', tonumber(ARGV[2])) or {}, 0
+            local function gone(job) return not job or call('EXISTS', $key.job(job)) == 0 end
+            local keys, removed = call('HRANDFIELD', $key.unique, tonumber($arg.uniqueKeys)) or {}, 0
             for _, key in ipairs(keys) do
-              if gone(call('HGET', P .. ':hf:unique', key)) then
-                removed = removed + (call('HDEL', P .. ':hf:unique', key) or 0)
+              if gone(call('HGET', $key.unique, key)) then
+                removed = removed + (call('HDEL', $key.unique, key) or 0)
               end
             end
             judge(#keys, removed)
-            local groups = call('SRANDMEMBER', P .. ':groups', tonumber(ARGV[3])) or {}
+            local groups = call('SRANDMEMBER', $key.groups, tonumber($arg.groups)) or {}
             removed = 0
             for _, name in ipairs(groups) do
-              local group, left = P .. ':group:' .. name, {}
-              for _, job in ipairs(call('SRANDMEMBER', group, tonumber(ARGV[4])) or {}) do
+              local group, left = $key.group(name), {}
+              for _, job in ipairs(call('SRANDMEMBER', group, tonumber($arg.members)) or {}) do
                 if gone(job) then left[#left + 1] = job end
               end
               if #left > 0 then call('SREM', group, unpack(left)) end
               local over = call('EXISTS', group) == 0
-              if over then call('SREM', P .. ':groups', name) end
+              if over then call('SREM', $key.groups, name) end
               if over or #left > 0 then removed = removed + 1 end
             end
             judge(#groups, removed)

@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension JobScripts {
+    enum Empty: String, ScriptParameter { case queue, most }
+
     /// Deletes a batch of the jobs that wait in a queue.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -10,22 +12,22 @@ extension JobScripts {
     ///
     /// Atomic, so a job is either taken by a worker or deleted, never both.
     static let empty = RedisScript(
-        name: "empty",
-        Lua.prelude + Lua.lenient + Lua.strayed + Lua.waits + Lua.disown + """
+        name: "empty", names: Lua.names(with: Empty.self),
+        [Lua.prelude, Lua.lenient, Lua.strayed, Lua.waits, Lua.disown] + """
             local entries, deleted = 0, 0
-            while entries < tonumber(ARGV[3]) do
-              local job = redis.call('LPOP', P .. ':queue:' .. ARGV[2])
+            while entries < tonumber($arg.most) do
+              local job = redis.call('LPOP', $key.queue($arg.queue))
               if not job then break end
               entries = entries + 1
-              local hash = P .. ':job:' .. job
-              local status = redis.call('HGET', hash, 'status')
-              if runs(job, ARGV[2]) then
-                if status == 'queued' then redis.call('HSET', hash, 'status', 'started') end
-              elseif waits(ARGV[2], job, status) and redis.call('EXISTS', hash) == 1 then
-                revive(job, ARGV[2], status)
+              local hash = $key.job(job)
+              local status = redis.call('HGET', hash, $field.status)
+              if runs(job, $arg.queue) then
+                if status == $status.queued then redis.call('HSET', hash, $field.status, $status.started) end
+              elseif waits($arg.queue, job, status) and redis.call('EXISTS', hash) == 1 then
+                revive(job, $arg.queue, status)
                 disown(job)
-                redis.call('UNLINK', hash, P .. ':results:' .. job, hash .. ':dependents',
-                  P .. ':job::' .. job .. ':dependencies')
+                redis.call('UNLINK', hash, $key.results(job), hash .. $tail.dependents,
+                  $key.dependencies(job))
                 deleted = deleted + 1
               end
             end
@@ -42,18 +44,19 @@ extension JobScripts {
     ///
     /// Reads only. Atomic, so the numbers of a queue are consistent.
     static let measure = RedisScript(
-        name: "measure",
-        Lua.prelude + """
-            local out = { STAMP, redis.call('EXISTS', P .. ':suspended') }
-            for at = 2, #ARGV do
+        name: "measure", names: Lua.names,
+        [Lua.prelude] + """
+            local out = { STAMP, redis.call('EXISTS', $key.suspended) }
+            for at = $#arg.rest, #ARGV do
               local queue = ARGV[at]
-              local entry = { redis.call('LLEN', P .. ':queue:' .. queue) }
-              for _, registry in ipairs({ 'wip', 'finished', 'failed', 'deferred', 'scheduled', 'canceled' }) do
-                entry[#entry + 1] = redis.call('ZCARD', P .. ':' .. registry .. ':' .. queue)
+              local entry = { redis.call('LLEN', $key.queue(queue)) }
+              for _, registry in ipairs({ $registry.wip, $registry.finished, $registry.failed, $registry.deferred, $
+                $registry.scheduled, $registry.canceled }) do
+                entry[#entry + 1] = redis.call('ZCARD', $key.registry(registry, queue))
               end
-              entry[#entry + 1] = redis.call('EXISTS', P .. ':paused:' .. queue)
-              local head = redis.call('LINDEX', P .. ':queue:' .. queue, 0)
-              entry[#entry + 1] = head and field(P .. ':job:' .. head, 'enqueued_at') or ''
+              entry[#entry + 1] = redis.call('EXISTS', $key.paused(queue))
+              local head = redis.call('LINDEX', $key.queue(queue), 0)
+              entry[#entry + 1] = head and field($key.job(head), $field.enqueuedAt) or ''
               out[#out + 1] = entry
             end
             return out

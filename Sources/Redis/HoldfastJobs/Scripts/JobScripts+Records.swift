@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension JobScripts {
+    enum NewestResult: String, ScriptParameter { case job }
+
     /// Reads a job's newest result together with its state, and what keeps the job from running.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -13,24 +15,25 @@ extension JobScripts {
     /// Reads only. Atomic, so the result and the state belong together: a failure from before a requeue must not be
     /// read with the state after it.
     static let newestResult = RedisScript(
-        name: "newestResult",
-        Lua.prelude + Lua.lenient + Lua.strayed + Lua.actual + """
-            local job = ARGV[2]
-            local hash, status = P .. ':job:' .. job, actual(job)
+        name: "newestResult", names: Lua.names(with: NewestResult.self),
+        [Lua.prelude, Lua.lenient, Lua.strayed, Lua.actual] + """
+            local job = $arg.job
+            local hash, status = $key.job(job), actual(job)
             local function obstacle()
               local waiting, seen, looked, read = { job }, {}, 0, 0
               while #waiting > 0 do
                 local one = table.remove(waiting)
-                local tolerant = redis.call('HGET', P .. ':job:' .. one, 'allow_dependency_failures') == '1'
-                for _, other in ipairs(redis.call('SRANDMEMBER', P .. ':job::' .. one .. ':dependencies', 1000)) do
+                local tolerant = redis.call('HGET', $key.job(one), $field.toleratesFailures) == '1'
+                for _, other in ipairs(redis.call('SRANDMEMBER', $key.dependencies(one), 1000)) do
                   read = read + 1
                   if looked >= 1000 or read > 10000 then return {} end
                   if not seen[other] then
                     seen[other], looked = actual(other), looked + 1
-                    if seen[other] == 'deferred' then waiting[#waiting + 1] = other end
+                    if seen[other] == $status.deferred then waiting[#waiting + 1] = other end
                   end
                   local state = seen[other]
-                  if state == 'canceled' or state == 'stopped' or (state == 'failed' and not tolerant) then
+                  if state == $status.canceled or state == $status.stopped or (state == $status.failed $
+                    and not tolerant) then
                     return { other, state }
                   end
                 end
@@ -38,9 +41,9 @@ extension JobScripts {
               return {}
             end
             return { redis.call('EXISTS', hash), status,
-              redis.call('XREVRANGE', P .. ':results:' .. job, '+', '-', 'COUNT', 1),
-              status == 'deferred' and obstacle() or {}, redis.call('HGET', hash, 'created_at') or '',
-              redis.call('HGET', hash, 'repeats_left') or '' }
+              redis.call('XREVRANGE', $key.results(job), '+', '-', 'COUNT', 1),
+              status == $status.deferred and obstacle() or {}, redis.call('HGET', hash, $field.createdAt) or '',
+              redis.call('HGET', hash, $field.repeatsLeft) or '' }
             """)
 
     /// Reads the statuses of jobs; see ``Lua/actual``.
@@ -51,11 +54,11 @@ extension JobScripts {
     ///
     /// Atomic. It changes nothing, so it works while the store refuses writes.
     static let statuses = RedisScript(
-        name: "statuses",
-        Lua.prelude + Lua.lenient + Lua.strayed + Lua.actual + """
+        name: "statuses", names: Lua.names,
+        [Lua.prelude, Lua.lenient, Lua.strayed, Lua.actual] + """
             call = lenient
             local out = {}
-            for at = 2, #ARGV do out[at - 1] = actual(ARGV[at]) end
+            for at = $#arg.rest, #ARGV do out[at - 1] = actual(ARGV[at]) end
             return out
             """)
 
@@ -69,12 +72,13 @@ extension JobScripts {
     /// the `meta` of the next one, nor creates a record that holds nothing else.
     static let saveMeta = RedisScript(
         name: "saveMeta",
+        names: Lua.names + .list("entry", of: "ARGV", from: 0, ["queue", "job", "execution", "meta"]),
         """
-        local P, out = ARGV[1], {}
-        for at = 2, #ARGV, 4 do
-          local hash, member = P .. ':job:' .. ARGV[at + 1], ARGV[at + 1] .. ':' .. ARGV[at + 2]
-          local mine = redis.call('ZSCORE', P .. ':wip:' .. ARGV[at], member) and redis.call('EXISTS', hash) == 1
-          if mine then redis.call('HSET', hash, 'meta', ARGV[at + 3]) end
+        local P, out = $prefix, {}
+        for at = $#arg.rest, #ARGV, $#entry do
+          local hash, member = $key.job($entry.job(at)), $entry.job(at) .. ':' .. $entry.execution(at)
+          local mine = redis.call('ZSCORE', $key.wip($entry.queue(at)), member) and redis.call('EXISTS', hash) == 1
+          if mine then redis.call('HSET', hash, $field.meta, $entry.meta(at)) end
           out[#out + 1] = mine and 1 or 0
         end
         return out

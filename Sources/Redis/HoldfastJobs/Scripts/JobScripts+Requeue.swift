@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension JobScripts {
+    enum Requeue: String, ScriptParameter { case atFront }
+
     /// Enqueues failed or stopped jobs again, and those that are ``Lua/lost``.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -10,16 +12,16 @@ extension JobScripts {
     ///
     /// Atomic, so two operators who do this at the same time enqueue the job once.
     static let requeue = RedisScript(
-        name: "requeue",
-        Lua.prelude + Lua.lenient + Lua.push + Lua.standing + Lua.requeue + Lua.lost + """
+        name: "requeue", names: Lua.names(with: Requeue.self),
+        [Lua.prelude, Lua.lenient, Lua.push, Lua.standing, Lua.requeue, Lua.lost] + """
             local out = {}
-            for at = 3, #ARGV do
-              local job, front = ARGV[at], ARGV[2] == '1'
-              local known = redis.call('HEXISTS', P .. ':job:' .. job, 'data') == 1
-              local verdict = known and requeue(job, front) or 'missing'
-              if verdict == 'queued' and isLost(job) then
-                push(field(P .. ':job:' .. job, 'origin'), job, front)
-                verdict = 'requeued'
+            for at = $#arg.rest, #ARGV do
+              local job, front = ARGV[at], $arg.atFront == '1'
+              local known = redis.call('HEXISTS', $key.job(job), $field.data) == 1
+              local verdict = known and requeue(job, front) or $reply.missing
+              if verdict == $status.queued and isLost(job) then
+                push(field($key.job(job), $field.origin), job, front)
+                verdict = $reply.requeued
               end
               out[#out + 1] = verdict
             end
@@ -34,14 +36,16 @@ extension JobScripts {
     ///
     /// Reads only. Atomic, so a job that a worker takes meanwhile is not among them.
     static let findLost: RedisScript = RedisScript(
-        name: "findLost",
-        Lua.prelude + Lua.lenient + Lua.strayed + Lua.actual + Lua.lost + """
+        name: "findLost", names: Lua.names,
+        [Lua.prelude, Lua.lenient, Lua.strayed, Lua.actual, Lua.lost] + """
             local out = {}
-            for at = 2, #ARGV do
+            for at = $#arg.rest, #ARGV do
               if isLost(ARGV[at]) then out[#out + 1] = ARGV[at] end
             end
             return out
             """)
+
+    enum RequeueFailed: String, ScriptParameter { case queue, began }
 
     /// Enqueues a batch of a queue's failed jobs again, except those that have failed again since a time.
     ///
@@ -53,16 +57,16 @@ extension JobScripts {
     /// Without the time, two operators at once could each requeue a job that fails again immediately. An end that lies
     /// in the future was written by a Python worker whose clock is ahead.
     static let requeueFailed = RedisScript(
-        name: "requeueFailed",
-        Lua.prelude + Lua.lenient + Lua.push + Lua.standing + Lua.requeue + """
-            local key, began = P .. ':failed:' .. ARGV[2], ARGV[3]
+        name: "requeueFailed", names: Lua.names(with: RequeueFailed.self),
+        [Lua.prelude, Lua.lenient, Lua.push, Lua.standing, Lua.requeue] + """
+            local key, began = $key.failed($arg.queue), $arg.began
             local counts = { requeued = 0, missing = 0, doubled = 0 }
             local leaves = { requeued = true, missing = true, finished = true, canceled = true }
-            for at = 4, #ARGV do
+            for at = $#arg.rest, #ARGV do
               local job = ARGV[at]
-              local hash = P .. ':job:' .. job
-              local ended = field(hash, 'ended_at')
-              local verdict = redis.call('HEXISTS', hash, 'data') == 0 and 'missing'
+              local hash = $key.job(job)
+              local ended = field(hash, $field.endedAt)
+              local verdict = redis.call('HEXISTS', hash, $field.data) == 0 and $reply.missing
                 or (ended <= began or ended > ISO) and requeue(job, false)
               -- Python enqueues an id again without removing it from the registry, so it may have ended otherwise.
               if leaves[verdict] then redis.call('ZREM', key, job) end

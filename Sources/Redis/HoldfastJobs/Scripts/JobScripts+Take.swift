@@ -4,6 +4,20 @@ extension JobScripts {
     /// A take ends before the data of its jobs exceeds this many bytes, unless it is a single job.
     static let maximumTakenBytes = 2 << 20
 
+    /// The beginning of the reply of ``take``, its `more`, and the `rest` of a job.
+    enum TakeHead: String, ScriptParameter { case closed, skipped, time, trouble, more }
+    enum TakeMore: Int64, CaseIterable { case nothing, jobs, aside }
+    enum TakeTerms: String, ScriptParameter { case timeout, token, executions, crashes, keep, repeats, marks }
+
+    enum Take: String, ScriptParameter { case worker, lease, margin, most, digits, usualTimeout, usualKeep, slots }
+
+    private static let takeNames: LuaNames = [
+        Lua.names(with: Take.self), TakeHead.names("out", of: "out", from: 1), .cases("more", of: TakeMore.self),
+        TakeTerms.names("rest", of: "rest", from: 1),
+        // Python writes this field into every record, also without a callback.
+        .macros(["isSavedByPython": "$known.successCallback"]),
+    ].reduce(.none, +)
+
     /// Takes jobs from an ordered list of queues, and claims them for a worker in the same step.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -41,115 +55,125 @@ extension JobScripts {
     /// Python gives the place of a canceled job away unless it finds them.
     static let take = RedisScript(
         name: "take", minimumVersion: minimumVersion, feature: feature,
-        Lua.prelude + Lua.lenient + Lua.span + Lua.strayed + Lua.waits + Lua.enrol + """
-            local worker, lease, margin, want = ARGV[2], tonumber(ARGV[3]) / 1000, tonumber(ARGV[4]), tonumber(ARGV[5])
-            local closed, pauses = {}, { P .. ':suspended' }
-            for at = 10, #ARGV do pauses[at - 8] = P .. ':paused:' .. ARGV[at] end
-            local waking, batches = P .. ':hf:wakes', P .. ':hf:batches'
-            local postponed = P .. ':hf:postponed:' .. worker
-            local some = call('EXISTS', waking, batches, postponed, P .. ':hf:full', unpack(pauses)) > 0
+        names: takeNames,
+        [Lua.prelude, Lua.lenient, Lua.span, Lua.strayed, Lua.waits, Lua.enrol] + """
+            local worker, lease, margin, want = $arg.worker, tonumber($arg.lease) / 1000, tonumber($arg.margin), $
+              tonumber($arg.most)
+            local closed, pauses = {}, { $key.suspended }
+            for at = $#arg.rest, #ARGV do pauses[at - $($#arg.rest - 2)] = $key.paused(ARGV[at]) end
+            local waking, batches = $key.wakes, $key.batches
+            local postponed = $key.postponed(worker)
+            local some = call('EXISTS', waking, batches, postponed, $key.full, unpack(pauses)) > 0
             if some then
-              if call('EXISTS', pauses[1]) == 1 then return { '*', 0, STAMP, '', 0 } end
-              for at = 10, #ARGV do
+              if call('EXISTS', pauses[1]) == 1 then return { '*', 0, STAMP, '', $more.nothing } end
+              for at = $#arg.rest, #ARGV do
                 local parent = string.match(ARGV[at], '^(.+)\(QueueName.subqueueMark)') or ARGV[at]
-                if call('EXISTS', pauses[at - 8], P .. ':paused:' .. parent) > 0 then
+                if call('EXISTS', pauses[at - $($#arg.rest - 2)], $key.paused(parent)) > 0 then
                   closed[#closed + 1] = ARGV[at]
                   closed[ARGV[at]] = true
                 end
               end
             end
             call = lenient
-            local taken, skipped, seen, counted, fits, bytes, full, filled = 0, 0, {}, {}, {}, 0, false, 5
-            local out, records, usualTimeout, usualKeep = {}, P .. ':job:', ARGV[7], ARGV[8]
+            local taken, skipped, seen, counted, fits, bytes, full, filled = 0, 0, {}, {}, {}, 0, false, $#out
+            local out, records, usualTimeout, usualKeep = {}, P .. $head.job, $arg.usualTimeout, $arg.usualKeep
             local deadline = string.format('%.6f', NOW + lease)
             local score, live = int(math.ceil(NOW + lease) + margin), math.ceil(lease) + margin + 60
-            local mine = P .. ':claims:' .. worker
-            if ARGV[9] ~= '' then want = math.min(want, tonumber(ARGV[9]) - (call('SCARD', mine) or 0)) end
+            local mine = $key.claims(worker)
+            if $arg.slots ~= '' then want = math.min(want, tonumber($arg.slots) - (call('SCARD', mine) or 0)) end
             \(Lua.takeUrgent)
             \(Lua.suspects)
             if some then recallSuspect() end
             local function look(queue, job, isLane)
               if seen[job] or not string.find(job, '^%C+$') then return nil end
-              if isLane and not call('ZSCORE', P .. ':scheduled:' .. queue, job) then return nil end
+              if isLane and not call('ZSCORE', $key.scheduled(queue), job) then return nil end
               seen[job] = true
-              local known = redis.pcall('HMGET', records .. job, 'data', 'status', 'timeout', 'origin', 'ttl',
-                'result_ttl', 'hf_token', 'hf_crashes', 'success_callback_name', 'webhooks', 'repeats_left',
-                'rate_limit_key', 'enqueued_at', 'hf_marks')
-              if known.err or not known[1] then return nil end
-              if not (isLane and known[2] == 'scheduled' or waits(queue, job, known[2])) then return nil end
+              local known = redis.pcall('HMGET', records .. job, $list(known: $field.data, $field.status, $
+                $field.timeout, $field.origin, $field.ttl,
+                $field.resultTTL, $field.token, $field.crashes, $field.successCallback, $field.webhooks, $
+                  $field.repeatsLeft,
+                $field.limit, $field.enqueuedAt, $field.marks))
+              if known.err or not $known.data then return nil end
+              if not (isLane and $known.status == $status.scheduled or waits(queue, job, $known.status)) then $
+                return nil end
               -- A job with a limit holds its place while it is queued, and must not leave its queue.
-              if known[8] and (known[12] or '') == '' and postponesSuspect(queue, job) then return nil end
+              if $known.crashes and ($known.limit or '') == '' and postponesSuspect(queue, job) then return nil end
               return known
             end
             local function register(queue, members, scores, deadlines)
-              if not call('ZADD', P .. ':wip:' .. queue, unpack(scores)) then return false end
-              if call('ZADD', P .. ':lease:' .. queue, unpack(deadlines)) and call('SADD', mine, unpack(members)) then
+              if not call('ZADD', $key.wip(queue), unpack(scores)) then return false end
+              if call('ZADD', $key.lease(queue), unpack(deadlines)) and call('SADD', mine, unpack(members)) then
                 return true
               end
-              call('ZREM', P .. ':wip:' .. queue, unpack(members))
-              call('ZREM', P .. ':lease:' .. queue, unpack(members))
+              call('ZREM', $key.wip(queue), unpack(members))
+              call('ZREM', $key.lease(queue), unpack(members))
               return false
             end
             local function renew(queue, job, hash, known, again)
-              if not known[4] then call('HSET', hash, 'origin', queue) end
+              if not $known.origin then call('HSET', hash, $field.origin, queue) end
               if again then
-                call('HSET', hash, 'ended_at', '')
-                if ended[known[2]] then
-                  call('ZREM', P .. ':finished:' .. (known[4] or queue), job)
-                  call('ZREM', P .. ':failed:' .. (known[4] or queue), job)
+                call('HSET', hash, $field.endedAt, '')
+                if ended[$known.status] then
+                  call('ZREM', $key.finished(($known.origin or queue)), job)
+                  call('ZREM', $key.failed(($known.origin or queue)), job)
                 end
               end
               -- A record can expire if it has a TTL, or after an earlier execution. Python enqueues a job again without
               -- changing that, and its records have every field.
-              if known[5] or known[9] or again then
+              if $known.ttl or $isSavedByPython or again then
                 call('PERSIST', hash)
-                call('PERSIST', hash .. ':dependents')
-                call('PERSIST', P .. ':job::' .. job .. ':dependencies')
+                call('PERSIST', hash .. $tail.dependents)
+                call('PERSIST', $key.dependencies(job))
               end
             end
             -- Python writes a new job over the record of an old one with its id, and leaves our counters.
             local function recount(hash, known)
-              local times = call('HMGET', hash, 'created_at', 'hf_created') or {}
-              if not times[1] or times[1] == times[2] then return end
-              if times[2] then
-                call('HDEL', hash, 'hf_executions', 'hf_crashes', 'hf_repeats')
-                known[8] = false
+              local times = call('HMGET', hash, $list(times: $field.createdAt, $field.counted)) or {}
+              if not $times.createdAt or $times.createdAt == $times.counted then return end
+              if $times.counted then
+                call('HDEL', hash, $field.executions, $field.crashes, $field.repeats)
+                $known.crashes = false
               end
-              call('HSET', hash, 'hf_created', times[1])
+              call('HSET', hash, $field.counted, $times.createdAt)
             end
             local function claim(queue, job, execution, known)
               local hash, token, executions = records .. job, 1, 1
-              if known[9] then recount(hash, known) end
+              if $isSavedByPython then recount(hash, known) end
               -- After an execution by Holdfast there is a token, even if the job was enqueued again since.
-              if known[7] then
-                token = span(known[7], 0) + 1
-                executions = span(field(hash, 'hf_executions'), 0) + 1
+              if $known.token then
+                token = span($known.token, 0) + 1
+                executions = span(field(hash, $field.executions), 0) + 1
               end
-              call('HSET', hash, 'status', 'started', 'started_at', ISO, 'worker_name', worker,
-                'hf_token', int(token), 'hf_executions', int(executions), 'hf_execution', queue .. ':' .. execution)
-              local again = executions > 1 or ended[known[2]]
-              if again or not known[4] or known[5] or known[9] then renew(queue, job, hash, known, again) end
-              if known[12] and known[12] ~= '' then
+              call('HSET', hash, $field.status, $status.started, $field.startedAt, ISO, $field.worker, worker,
+                $field.token, int(token), $field.executions, int(executions), $field.execution, queue .. ':' $
+                  .. execution)
+              local again = executions > 1 or ended[$known.status]
+              if again or not $known.origin or $known.ttl or $isSavedByPython then $
+                renew(queue, job, hash, known, again) end
+              if $known.limit and $known.limit ~= '' then
                 enrol(job, execution, worker, STAMP, tonumber(score), live)
-                call('EXPIRE', P .. ':worker:' .. worker .. ':executions', live + 60)
+                call('EXPIRE', $key.workerExecutions(worker), live + 60)
               end
-              local keep = known[6] or '500'
+              local keep = $known.resultTTL or '500'
               if keep ~= usualKeep then keep = span(keep, '') end
-              local follows = (known[9] and known[9] ~= '') or known[10] or (known[11] and known[11] ~= '0')
-                or known[12]
+              local follows = ($known.successCallback and $known.successCallback ~= '') or $known.webhooks $
+                or ($known.repeatsLeft and $known.repeatsLeft ~= '0')
+                or $known.limit
               if follows or counted[queue] then keep = '' end
               local rest = ''
-              if known[7] or known[8] or known[14] or keep ~= usualKeep or known[3] ~= usualTimeout then
-                rest = { known[3] or '', token, executions, span(known[8] or '', 0), tostring(keep) }
-                if known[11] then rest[6] = span(field(hash, 'hf_repeats'), 0) end
-                if known[14] then rest[6], rest[7] = rest[6] or 0, known[14] end
+              if $known.token or $known.crashes or $known.marks or keep ~= usualKeep $
+                or $known.timeout ~= usualTimeout then
+                rest = { $known.timeout or '', token, executions, span($known.crashes or '', 0), tostring(keep) }
+                if $known.repeatsLeft then $rest.repeats = span(field(hash, $field.repeats), 0) end
+                if $known.marks then $rest.repeats, $rest.marks = $rest.repeats or 0, $known.marks end
               end
-              out[filled + 1], out[filled + 2], out[filled + 3], out[filled + 4] = job, known[1], known[13] or '', rest
+              out[filled + 1], out[filled + 2], out[filled + 3], out[filled + 4] = job, $known.data, $
+                $known.enqueuedAt or '', rest
               filled = filled + 4
             end
-            for at = 10, #ARGV do
+            for at = $#arg.rest, #ARGV do
               local parent = string.match(ARGV[at], '^(.+)\(QueueName.laneMark)%x+$')
-              local queue, list = parent or ARGV[at], P .. ':queue:' .. ARGV[at]
+              local queue, list = parent or ARGV[at], $key.queue(ARGV[at])
               while taken < want and skipped < 1000 and not closed[queue] and not full do
                 local ids = call('LRANGE', list, 0, want - taken - 1)
                 if not ids or #ids == 0 then break end
@@ -158,14 +182,14 @@ extension JobScripts {
                 for index, job in ipairs(ids) do
                   local known = look(queue, job, parent)
                   if known then
-                    bytes = bytes + #known[1]
+                    bytes = bytes + #$known.data
                     full = bytes > \(maximumTakenBytes) and taken + n > 0
                     if full then
                       passed = index - 1
                       break
                     end
                     n = n + 1
-                    local execution = ARGV[6] .. string.format('%08x', taken + n)
+                    local execution = $arg.digits .. string.format('%08x', taken + n)
                     local member = job .. ':' .. execution
                     jobs[n], knowns[n], executions[n], members[n] = job, known, execution, member
                     scores[2 * n - 1], scores[2 * n] = score, member
@@ -175,9 +199,9 @@ extension JobScripts {
                   end
                 end
                 if n > 0 and counted[queue] == nil then
-                  counted[queue] = call('EXISTS', P .. ':hf:keep:' .. queue) == 1
+                  counted[queue] = call('EXISTS', $key.retained(queue)) == 1
                   -- Without these registries the job could not be completed, and would be lost.
-                  fits[queue] = call('ZCARD', P .. ':finished:' .. queue) and call('ZCARD', P .. ':failed:' .. queue)
+                  fits[queue] = call('ZCARD', $key.finished(queue)) and call('ZCARD', $key.failed(queue))
                 end
                 if n > 0 and not (fits[queue] and register(queue, members, scores, deadlines)) then break end
                 call('LTRIM', list, passed, -1)
@@ -185,7 +209,7 @@ extension JobScripts {
                   out[filled + 1], out[filled + 2] = queue, n
                   filled = filled + 2
                   -- Python leaves the entry if it enqueues a scheduled job at once. The job would run again.
-                  redis.pcall('ZREM', P .. ':scheduled:' .. queue, unpack(jobs))
+                  redis.pcall('ZREM', $key.scheduled(queue), unpack(jobs))
                 end
                 for index = 1, n do claim(queue, jobs[index], executions[index], knowns[index]) end
                 taken = taken + n
@@ -193,23 +217,23 @@ extension JobScripts {
             end
             if taken > 0 then
               call('EXPIRE', mine, live + 60)
-              if call('EXISTS', P .. ':worker:' .. worker) == 1 then
-                call('HSET', P .. ':worker:' .. worker, 'state', 'busy')
+              if call('EXISTS', $key.worker(worker)) == 1 then
+                call('HSET', $key.worker(worker), $workerField.state, 'busy')
               end
             end
-            out[1], out[2], out[3], out[4] = table.concat(closed, ','), skipped, STAMP, trouble
-            out[5] = (taken >= want or full or skipped >= 1000) and 1 or 0
+            $out.closed, $out.skipped, $out.time, $out.trouble = table.concat(closed, ','), skipped, STAMP, trouble
+            $out.more = (taken >= want or full or skipped >= 1000) and $more.jobs or $more.nothing
             -- The jobs that this worker leaves wake the next one.
-            for at = 10, out[5] == 1 and #ARGV or 0 do
+            for at = $#arg.rest, $out.more == $more.jobs and #ARGV or 0 do
               local queue = ARGV[at]
-              if hasBell(queue) and not closed[queue] and call('EXISTS', P .. ':queue:' .. queue) == 1 then
+              if hasBell(queue) and not closed[queue] and call('EXISTS', $key.queue(queue)) == 1 then
                 ring(queue)
               end
             end
             for _, key in ipairs(some and { waking, batches } or {}) do
               -- Maintenance reports an error here.
               local aside = redis.pcall('ZCOUNT', key, '-inf', NOW)
-              if type(aside) == 'number' and aside > 0 then out[5] = 2 end
+              if type(aside) == 'number' and aside > 0 then $out.more = $more.aside end
             end
             return out
             """)
@@ -220,10 +244,10 @@ extension JobScripts {
     /// - ARGV: prefix; the queues.
     /// - Returns: nothing.
     static let ring: RedisScript = RedisScript(
-        name: "ring",
-        Lua.prelude + """
-            for at = 2, #ARGV do
-              if call('EXISTS', P .. ':queue:' .. ARGV[at]) == 1 then ring(ARGV[at]) end
+        name: "ring", names: Lua.names,
+        [Lua.prelude] + """
+            for at = $#arg.rest, #ARGV do
+              if call('EXISTS', $key.queue(ARGV[at])) == 1 then ring(ARGV[at]) end
             end
             """)
 
@@ -232,6 +256,8 @@ extension JobScripts {
         let number = String(place, radix: 16)
         return digits + String(repeating: "0", count: max(0, 8 - number.count)) + number
     }
+
+    enum ReturnLostTakes: String, ScriptParameter { case worker }
 
     /// Returns jobs to their queues if the reply of their take was lost, so that their worker does not know of them.
     ///
@@ -243,23 +269,23 @@ extension JobScripts {
     /// Atomic, and conditional on `rq:wip` like ``complete``. It counts neither as a retry nor as a crash. If a queue
     /// cannot take a job back, the job waits until its lease has expired.
     static let returnLostTakes = RedisScript(
-        name: "returnLostTakes",
-        Lua.prelude + Lua.lenient + Lua.release + Lua.push + """
-            local worker, lost, returned = ARGV[2], {}, 0
+        name: "returnLostTakes", names: Lua.names(with: ReturnLostTakes.self),
+        [Lua.prelude, Lua.lenient, Lua.release, Lua.push] + """
+            local worker, lost, returned = $arg.worker, {}, 0
             forgive()
-            for at = 3, #ARGV do lost[ARGV[at]] = true end
-            for _, member in ipairs(call('SMEMBERS', P .. ':claims:' .. worker) or {}) do
+            for at = $#arg.rest, #ARGV do lost[ARGV[at]] = true end
+            for _, member in ipairs(call('SMEMBERS', $key.claims(worker)) or {}) do
               local job, execution = string.match(member, '^(.+):(%w+)$')
               if job and lost[string.sub(execution, 1, 24)] then
-                local queue, newest = string.match(field(P .. ':job:' .. job, 'hf_execution'), '^(.+):(%w+)$')
-                if newest == execution and call('ZSCORE', P .. ':wip:' .. queue, member)
-                  and call('LLEN', P .. ':queue:' .. queue)
+                local queue, newest = string.match(field($key.job(job), $field.execution), '^(.+):(%w+)$')
+                if newest == execution and call('ZSCORE', $key.wip(queue), member)
+                  and call('LLEN', $key.queue(queue))
                 then
                   release(queue, job, execution, worker)
                   if unfinished(job, queue) then push(queue, job, true) end
                   returned = returned + 1
                 end
-                call('SREM', P .. ':claims:' .. worker, member)
+                call('SREM', $key.claims(worker), member)
               end
             end
             return { trouble, returned }

@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension JobScripts {
+    enum Wake: String, ScriptParameter { case entry }
+
     /// Enqueues some of the dependents that another script has put aside, because they were too many for one call.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -13,17 +15,17 @@ extension JobScripts {
     /// workers can call this at the same time. Dependents that still wait return to the job's own list, where a later
     /// success of the job finds them.
     static let wake = RedisScript(
-        name: "wake",
-        Lua.prelude + Lua.lenient + Lua.push + Lua.wake + """
+        name: "wake", names: Lua.names(with: Wake.self),
+        [Lua.prelude, Lua.lenient, Lua.push, Lua.wake] + """
             forgive()
             local function work(entry)
               local job, status = string.match(entry, '^(.+):(%a+):[%d.]+:%d+$')
-              local hash, rest, tally = P .. ':job:' .. job, P .. ':hf:wake:' .. entry, P .. ':hf:woken:' .. entry
+              local hash, rest, tally = $key.job(job), $key.wake(entry), $key.woken(entry)
               local enqueued, back = 0, {}
               -- A job that had failed may have been run again, and have finished.
-              local state = field(hash, 'status')
-              status = state == 'finished' and state or call('HGET', P .. ':hf:wakes:' .. job, entry) or status
-              abandoned[job] = state == 'canceled' and status == 'finished'
+              local state = field(hash, $field.status)
+              status = state == $status.finished and state or call('HGET', $key.jobWakes(job), entry) or status
+              abandoned[job] = state == $status.canceled and status == $status.finished
               while looked < \(Lua.maximumWaking) do
                 local child = call('SPOP', rest)
                 if not child then break end
@@ -33,7 +35,7 @@ extension JobScripts {
                 elseif freed == false then back[#back + 1] = child end
               end
               if #back > 0 and call('EXISTS', hash) == 1 then
-                call('SADD', hash .. ':dependents', unpack(back))
+                call('SADD', hash .. $tail.dependents, unpack(back))
                 expire(job, state)
               end
               local first = call('HINCRBY', tally, 'enqueued', enqueued) or 0
@@ -42,16 +44,16 @@ extension JobScripts {
               -- An error counts as no more. Otherwise a key of the wrong type would keep the caller busy for ever.
               local more = (call('SCARD', rest) or 0) > 0 and 1 or 0
               if more == 0 then
-                call('ZREM', P .. ':hf:wakes', entry)
-                call('HDEL', P .. ':hf:wakes:' .. job, entry)
+                call('ZREM', $key.wakes, entry)
+                call('HDEL', $key.jobWakes(job), entry)
               end
               return { trouble, more, first, second }
             end
-            if ARGV[2] ~= '' then return work(ARGV[2]) end
-            for _, entry in ipairs(call('ZRANGE', P .. ':hf:wakes', 0, 99) or {}) do
+            if $arg.entry ~= '' then return work($arg.entry) end
+            for _, entry in ipairs(call('ZRANGE', $key.wakes, 0, 99) or {}) do
               if looked >= \(Lua.maximumWaking) then break end
               work(entry)
             end
-            return { trouble, (call('ZCARD', P .. ':hf:wakes') or 0) > 0 and 1 or 0, 0, 0 }
+            return { trouble, (call('ZCARD', $key.wakes) or 0) > 0 and 1 or 0, 0, 0 }
             """)
 }

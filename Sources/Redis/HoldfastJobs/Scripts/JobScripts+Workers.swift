@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension JobScripts {
+    enum Register: String, ScriptParameter { case worker, instance, staysListed, keepsName, queueCount }
+
     /// Registers a worker, so that RQ's tools list it.
     ///
     /// - KEYS: none; see ``Lua``.
@@ -13,24 +15,27 @@ extension JobScripts {
     /// same worker object may register again. It does so when its record is gone, because the worker was frozen or the
     /// server has lost its data.
     static let register = RedisScript(
-        name: "register",
-        Lua.prelude + """
-            local worker, instance, stays, queues = ARGV[2], ARGV[3], tonumber(ARGV[4]), tonumber(ARGV[6])
-            local key = P .. ':worker:' .. worker
-            if call('EXISTS', key) == 1 and call('HEXISTS', key, 'death') == 0
-              and field(key, 'hf_instance') ~= instance then
-              local till = tonumber(field(key, 'hf_until'))
+        name: "register", names: Lua.names(with: Register.self),
+        [Lua.prelude] + """
+            local worker, instance, stays, queues = $arg.worker, $arg.instance, tonumber($arg.staysListed), $
+              tonumber($arg.queueCount)
+            local key = $key.worker(worker)
+            if call('EXISTS', key) == 1 and call('HEXISTS', key, $workerField.death) == 0
+              and field(key, $workerField.instance) ~= instance then
+              local till = tonumber(field(key, $workerField.until))
               local left = till and (till - NOW) * 1000 or call('PTTL', key)
               if not till or left > 0 then return math.max(1, math.ceil(left)) end
             end
             call('DEL', key)
-            call('HSET', key, 'birth', ISO, 'last_heartbeat', ISO, 'hf_instance', instance,
-              'hf_until', NOW + tonumber(ARGV[5]), unpack(ARGV, 7 + queues))
+            call('HSET', key, $workerField.birth, ISO, $workerField.lastHeartbeat, ISO, $workerField.instance, instance,
+              $workerField.until, NOW + tonumber($arg.keepsName), unpack(ARGV, $#arg.rest + queues))
             call('EXPIRE', key, stays)
-            call('SADD', P .. ':workers', key)
-            for index = 1, queues do call('SADD', P .. ':workers:' .. ARGV[6 + index], key) end
+            call('SADD', $key.workers, key)
+            for index = 1, queues do call('SADD', $key.queueWorkers(ARGV[$($#arg.rest - 1) + index]), key) end
             return 0
             """)
+
+    enum Heartbeat: String, ScriptParameter { case worker, instance, staysListed, keepsName, state }
 
     /// Records a sign of life of a worker.
     ///
@@ -42,15 +47,18 @@ extension JobScripts {
     /// Atomic, so a heartbeat never creates a record that holds nothing else. It must create no key, because
     /// workers send it as ``RedisCommand/splitTolerant``.
     static let heartbeat = RedisScript(
-        name: "heartbeat",
-        Lua.prelude + """
-            local key = P .. ':worker:' .. ARGV[2]
-            if field(key, 'hf_instance') ~= ARGV[3] then return 0 end
+        name: "heartbeat", names: Lua.names(with: Heartbeat.self),
+        [Lua.prelude] + """
+            local key = $key.worker($arg.worker)
+            if field(key, $workerField.instance) ~= $arg.instance then return 0 end
             -- EXPIRE comes first, because a full server accepts it; see renew.
-            call('EXPIRE', key, tonumber(ARGV[4]))
-            call('HSET', key, 'last_heartbeat', ISO, 'hf_until', NOW + tonumber(ARGV[5]), 'state', ARGV[6])
+            call('EXPIRE', key, tonumber($arg.staysListed))
+            call('HSET', key, $workerField.lastHeartbeat, ISO, $workerField.until, NOW + tonumber($arg.keepsName), $
+              $workerField.state, $arg.state)
             return 1
             """)
+
+    enum Deregister: String, ScriptParameter { case worker, instance }
 
     /// Removes a worker from the lists. Its hash stays for a minute, marked as dead, as in RQ.
     ///
@@ -60,17 +68,19 @@ extension JobScripts {
     ///
     /// Atomic, so it never removes a later worker of the same name.
     static let deregister = RedisScript(
-        name: "deregister",
-        Lua.prelude + """
-            local key = P .. ':worker:' .. ARGV[2]
-            if field(key, 'hf_instance') ~= ARGV[3] then return 0 end
-            call('SREM', P .. ':workers', key)
-            for at = 4, #ARGV do call('SREM', P .. ':workers:' .. ARGV[at], key) end
-            call('HSET', key, 'death', ISO, 'state', 'idle')
+        name: "deregister", names: Lua.names(with: Deregister.self),
+        [Lua.prelude] + """
+            local key = $key.worker($arg.worker)
+            if field(key, $workerField.instance) ~= $arg.instance then return 0 end
+            call('SREM', $key.workers, key)
+            for at = $#arg.rest, #ARGV do call('SREM', $key.queueWorkers(ARGV[at]), key) end
+            call('HSET', key, $workerField.death, ISO, $workerField.state, 'idle')
             call('EXPIRE', key, 60)
-            call('DEL', key .. ':executions', P .. ':claims:' .. ARGV[2])
+            call('DEL', key .. $tail.workerExecutions, $key.claims($arg.worker))
             return 1
             """)
+
+    enum Forget: String, ScriptParameter { case worker, evenIfAlive, most }
 
     /// Removes a dead worker from all lists, and returns its jobs to the front of their queues.
     ///
@@ -87,32 +97,32 @@ extension JobScripts {
     /// Atomic, and only for executions that are registered. If the worker lives after all, its outcomes are refused.
     /// This counts neither as a retry nor as a crash.
     static let forget = RedisScript(
-        name: "forget",
-        Lua.prelude + Lua.lenient + Lua.release + Lua.push + Lua.leave + Lua.failing + """
-            local worker, force = ARGV[2], ARGV[3] == '1'
-            local key = P .. ':worker:' .. worker
+        name: "forget", names: Lua.names(with: Forget.self),
+        [Lua.prelude, Lua.lenient, Lua.release, Lua.push, Lua.leave, Lua.failing] + """
+            local worker, force = $arg.worker, $arg.evenIfAlive == '1'
+            local key = $key.worker(worker)
             local left = 0
-            if redis.call('EXISTS', key) == 1 and redis.call('HEXISTS', key, 'death') == 0 then
-              local till = tonumber(field(key, 'hf_until'))
+            if redis.call('EXISTS', key) == 1 and redis.call('HEXISTS', key, $workerField.death) == 0 then
+              local till = tonumber(field(key, $workerField.until))
               left = till and (till - NOW) * 1000 or redis.call('PTTL', key)
               if not till and left < 0 then left = 60000 end
             end
-            if left > 0 and not force then return { 'alive', math.ceil(left) } end
-            local members = redis.call('SRANDMEMBER', key .. ':executions', ARGV[4] + 1)
-            for _, member in ipairs(redis.call('SRANDMEMBER', P .. ':claims:' .. worker, ARGV[4] + 1)) do
+            if left > 0 and not force then return { $reply.alive, math.ceil(left) } end
+            local members = redis.call('SRANDMEMBER', key .. $tail.workerExecutions, $arg.most + 1)
+            for _, member in ipairs(redis.call('SRANDMEMBER', $key.claims(worker), $arg.most + 1)) do
               members[#members + 1] = member
             end
             -- RQ 2 lists no executions of a worker, but names its job.
-            local current = field(key, 'current_job')
+            local current = field(key, $workerField.currentJob)
             for _, one in ipairs(#members == 0 and current ~= '' and running(current) or {}) do
               if one.worker == worker then members[#members + 1] = current .. ':' .. one.id end
             end
-            if left <= 0 and #members == 0 and redis.call('SISMEMBER', P .. ':workers', key) == 0 then
-              return { 'missing' }
+            if left <= 0 and #members == 0 and redis.call('SISMEMBER', $key.workers, key) == 0 then
+              return { $reply.missing }
             end
             local returned = 0
             for index, member in ipairs(members) do
-              if index > tonumber(ARGV[4]) then return { 'more', returned } end
+              if index > tonumber($arg.most) then return { $reply.more, returned } end
               local job, execution = string.match(member, '^(.+):(%w+)$')
               for _, one in ipairs(job and running(job) or {}) do
                 if one.id == execution then
@@ -123,14 +133,14 @@ extension JobScripts {
                   end
                 end
               end
-              redis.call('SREM', key .. ':executions', member)
-              redis.call('SREM', P .. ':claims:' .. worker, member)
+              redis.call('SREM', key .. $tail.workerExecutions, member)
+              redis.call('SREM', $key.claims(worker), member)
             end
-            for name in string.gmatch(field(key, 'queues'), '[^,]+') do
-              redis.call('SREM', P .. ':workers:' .. name, key)
+            for name in string.gmatch(field(key, $workerField.queues), '[^,]+') do
+              redis.call('SREM', $key.queueWorkers(name), key)
             end
-            redis.call('SREM', P .. ':workers', key)
-            redis.call('DEL', key, key .. ':executions', P .. ':claims:' .. worker)
-            return { 'forgotten', returned }
+            redis.call('SREM', $key.workers, key)
+            redis.call('DEL', key, key .. $tail.workerExecutions, $key.claims(worker))
+            return { $reply.forgotten, returned }
             """)
 }

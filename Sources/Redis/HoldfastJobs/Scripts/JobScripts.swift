@@ -12,6 +12,9 @@ public enum JobScripts {
             enqueue, take, complete, renew, repair, promote, returnLostTakes, register, heartbeat, deregister, ring,
         ] + operating + producing + cron
 
+    /// Every script of this module, for reviewers and for the linter.
+    package static let catalogue: [RedisScript] = all + [enqueueCopies, findLost]
+
     /// The scripts of producers and handlers, besides ``enqueue``.
     static let producing: [RedisScript] = [
         newestResult, saveMeta, sweep, refill, wake, stage, settle, IDReservation.reserve, IDReservation.release,

@@ -1,3 +1,5 @@
+import HoldfastRedis
+
 extension Lua {
     /// - `standing(job)` returns whether an id is `live`, `over` or `free`.
     /// - `liveHolder(key)` returns the id of the live job with a unique key, or nil. It looks at the state of the job
@@ -5,38 +7,40 @@ extension Lua {
     /// - `incomplete(job)` returns the batch of a job that ``JobScripts/stage`` has prepared, unless the batch is
     ///   complete. Such a job is over, because its producer may have died.
     /// - `spoil(job)` prevents that this batch is completed. Whoever takes over the job's id or unique key calls it.
-    ///
-    /// Needs limits.
-    static let standing = """
+    static let standing: LuaFragment = LuaFragment(
+        needs: "P actual field", defines: "over incomplete spoil standing liveHolder", names: names,
+        """
         local over = { finished = true, failed = true, stopped = true, canceled = true }
         local function incomplete(job)
-          local batch = string.match(field(P .. ':job:' .. job, 'hf_batch'), '^%S+')
-          return batch and redis.call('ZSCORE', P .. ':hf:staged', batch) and batch
+          local batch = string.match(field($key.job(job), $field.batch), '^%S+')
+          return batch and redis.call('ZSCORE', $key.staged, batch) and batch
         end
         local function spoil(job)
           local batch = incomplete(job)
-          if batch then redis.call('ZADD', P .. ':hf:staged', 0, batch) end
+          if batch then redis.call('ZADD', $key.staged, 0, batch) end
         end
         local function standing(job)
-          local hash = P .. ':job:' .. job
+          local hash = $key.job(job)
           if redis.call('EXISTS', hash) == 0 then return 'free' end
           local status = actual(job)
-          return (over[status] or status == 'created' and incomplete(job)) and 'over' or 'live'
+          return (over[status] or status == $status.created and incomplete(job)) and 'over' or 'live'
         end
         local function liveHolder(key)
-          local job = redis.call('HGET', P .. ':hf:unique', key)
+          local job = redis.call('HGET', $key.unique, key)
           if not job or standing(job) ~= 'live' then return nil end
-          return field(P .. ':job:' .. job, 'hf_unique') == key and job or nil
+          return field($key.job(job), $field.uniqueKey) == key and job or nil
         end
 
-        """
+        """)
 
     /// Appends new jobs to the end of their queue.
     /// - `wrong(key, kind)` returns an error if the key holds another type than `kind`, else nil.
     /// - `closedTo(queue)` does so for the keys that every enqueueing writes. Scripts must call it before their first
     ///   write, because Redis does not undo the writes of a script that fails.
     /// - `append(queue, ids)` pushes the jobs, in chunks that fit Lua's stack.
-    static let append = """
+    static let append: LuaFragment = LuaFragment(
+        needs: "P ring", defines: "types wrong closedTo append", names: names,
+        """
         local types = {}
         local function wrong(key, kind)
           if not types[key] then types[key] = redis.call('TYPE', key).ok end
@@ -45,11 +49,11 @@ extension Lua {
             .. ': nothing was enqueued; rename or delete that key first')
         end
         local function closedTo(queue)
-          return wrong(P .. ':queues', 'set') or wrong(P .. ':queue:' .. queue, 'list')
+          return wrong($key.queues, 'set') or wrong($key.queue(queue), 'list')
         end
         local function append(queue, ids)
-          local key = P .. ':queue:' .. queue
-          redis.call('SADD', P .. ':queues', key)
+          local key = $key.queue(queue)
+          redis.call('SADD', $key.queues, key)
           local length
           for from = 1, #ids, \(chunk) do
             length = redis.call('RPUSH', key, unpack(ids, from, math.min(from + \(chunk - 1), #ids)))
@@ -57,9 +61,13 @@ extension Lua {
           if length == #ids then ring(queue) end
         end
 
-        """
+        """)
 
-    /// Writes the records of new jobs. Needs standing, limits and append.
+    /// The key of a job's dependencies, for code that has the beginning of the keys of records at hand.
+    private static let dependenciesBehindHead: String =
+        "@1 .. '\(JobKey.dependencies.text([]).dropFirst(JobKey.job.text([]).count))' .. @2 .. $tail.dependencies"
+
+    /// Writes the records of new jobs.
     /// - `misfit(job, renamed)` returns an error if a key that `create` uses for the job has the wrong type, else nil.
     ///   Scripts must call it before their first write, like `closedTo`.
     /// - `create(job, renamed)` writes a job and enqueues, schedules or defers it. `job` has `queue`, `id`, `extras`
@@ -67,59 +75,63 @@ extension Lua {
     ///   (field, value, …). `renamed` maps the ids of jobs that were replaced by live ones.
     /// - `flush()` pushes the jobs that `create` has collected for the ends of queues, and admits jobs with limits. It
     ///   must be called last.
-    static let create = """
+    static let create: LuaFragment = LuaFragment(
+        needs: "ISO NOW P SEC actual append closedTo fill incomplete limit line ring spoil wrong",
+        defines: "NOTHING lists lines keys misfit clear hold waits rename create flush",
+        names: names + .macros(["dependencies": dependenciesBehindHead]),
+        """
         local NOTHING, lists, lines, keys = {}, {}, 0, {}
         local function misfit(job, renamed)
-          local extras, hash = job.extras, P .. ':job:'
+          local extras, hash = job.extras, P .. $head.job
           local found = closedTo(job.queue)
-          if extras.at or extras.delay then found = found or wrong(P .. ':scheduled:' .. job.queue, 'zset') end
+          if extras.at or extras.delay then found = found or wrong($key.scheduled(job.queue), 'zset') end
           if extras.group then
-            found = found or wrong(P .. ':groups', 'set') or wrong(P .. ':group:' .. extras.group, 'set')
+            found = found or wrong($key.groups, 'set') or wrong($key.group(extras.group), 'set')
           end
           if extras.after then
-            found = found or wrong(P .. ':deferred:' .. job.queue, 'zset')
-              or (not job.over and wrong(hash .. ':' .. job.id .. ':dependencies', 'set'))
+            found = found or wrong($key.deferred(job.queue), 'zset')
+              or (not job.over and wrong($dependencies(hash, job.id), 'set'))
           end
           if extras.limit then
-            local base = P .. ':rl:' .. extras.limit
-            found = found or wrong(P .. ':rl-keys', 'set') or wrong(base, 'hash')
-              or wrong(base .. ':allowed', 'zset') or wrong(base .. ':rate_limited', 'zset')
+            local base = $key.limit(extras.limit)
+            found = found or wrong($key.limits, 'set') or wrong(base, 'hash')
+              or wrong(base .. $tail.allowed, 'zset') or wrong(base .. $tail.rateLimited, 'zset')
           end
           for _, name in ipairs(extras.after or NOTHING) do
             local other = hash .. (renamed[name] or name)
-            found = found or wrong(other, 'hash') or wrong(other .. ':dependents', 'set')
+            found = found or wrong(other, 'hash') or wrong(other .. $tail.dependents, 'set')
           end
           return found or nil
         end
         local function clear(job)
-          local hash = P .. ':job:' .. job
+          local hash = $key.job(job)
           spoil(job)
-          local old = redis.call('HMGET', hash, 'origin', 'hf_token', 'group_id')
+          local old = redis.call('HMGET', hash, $list(old: $field.origin, $field.token, $field.group))
           -- A key of another type has no entry of this job.
-          for _, registry in ipairs({ 'finished', 'failed', 'canceled' }) do
-            redis.pcall('ZREM', P .. ':' .. registry .. ':' .. (old[1] or ''), job)
+          for _, registry in ipairs({ $registry.finished, $registry.failed, $registry.canceled }) do
+            redis.pcall('ZREM', $key.registry(registry, ($old.origin or '')), job)
           end
-          if old[3] and old[3] ~= '' then redis.pcall('SREM', P .. ':group:' .. old[3], job) end
-          redis.call('UNLINK', hash, P .. ':results:' .. job, P .. ':job::' .. job .. ':dependencies')
+          if $old.group and $old.group ~= '' then redis.pcall('SREM', $key.group($old.group), job) end
+          redis.call('UNLINK', hash, $key.results(job), $key.dependencies(job))
           -- Jobs that wait for this id now wait for its new job, as in RQ.
-          local waiting = hash .. ':dependents'
+          local waiting = hash .. $tail.dependents
           redis.call(redis.call('TYPE', waiting).ok == 'set' and 'PERSIST' or 'UNLINK', waiting)
-          if old[2] then redis.call('HSET', hash, 'hf_token', old[2]) end
+          if $old.token then redis.call('HSET', hash, $field.token, $old.token) end
         end
         local function hold(key, job)
-          local before = redis.call('HGET', P .. ':hf:unique', key)
+          local before = redis.call('HGET', $key.unique, key)
           if before and before ~= job then spoil(before) end
-          redis.call('HSET', P .. ':hf:unique', key, job)
+          redis.call('HSET', $key.unique, key, job)
         end
         local function waits(job, extras, renamed)
           local unmet = false
           for _, name in ipairs(extras.after or NOTHING) do
             local other = renamed[name] or name
             local status = actual(other)
-            if status == '' or status == 'created' and incomplete(other) then status = nil end
-            redis.call('SADD', P .. ':job::' .. job .. ':dependencies', other)
-            if status and status ~= 'finished' and not (status == 'failed' and extras.tolerant) then
-              redis.call('SADD', P .. ':job:' .. other .. ':dependents', job)
+            if status == '' or status == $status.created and incomplete(other) then status = nil end
+            redis.call('SADD', $key.dependencies(job), other)
+            if status and status ~= $status.finished and not (status == $status.failed and extras.tolerant) then
+              redis.call('SADD', $key.dependents(other), job)
               unmet = true
             end
           end
@@ -132,43 +144,43 @@ extension Lua {
             changed = changed or renamed[name] ~= nil
           end
           if changed then
-            redis.call('HSET', hash, 'dependency_ids', cjson.encode(names), 'dependency_id', names[1])
+            redis.call('HSET', hash, $field.dependencies, cjson.encode(names), $field.firstDependency, names[1])
           end
           return changed and names
         end
         local function create(job, renamed)
-          local queue, extras, hash = job.queue, job.extras, P .. ':job:' .. job.id
+          local queue, extras, hash = job.queue, job.extras, $key.job(job.id)
           if job.over then clear(job.id) end
           local due = extras.at or (extras.delay and NOW + extras.delay)
           if extras.unique then hold(extras.unique, job.id) end
           if extras.group then
-            redis.call('SADD', P .. ':groups', extras.group)
-            redis.call('SADD', P .. ':group:' .. extras.group, job.id)
+            redis.call('SADD', $key.groups, extras.group)
+            redis.call('SADD', $key.group(extras.group), job.id)
           end
           if extras.after and waits(job.id, extras, renamed) then
-            redis.call('HSET', hash, 'status', 'deferred', 'created_at', ISO, unpack(job.fields))
-            redis.call('ZADD', P .. ':deferred:' .. queue, SEC, job.id)
-            redis.call('SADD', P .. ':queues', P .. ':queue:' .. queue)
+            redis.call('HSET', hash, $field.status, $status.deferred, $field.createdAt, ISO, unpack(job.fields))
+            redis.call('ZADD', $key.deferred(queue), SEC, job.id)
+            redis.call('SADD', $key.queues, $key.queue(queue))
           elseif due and due > NOW then
-            redis.call('HSET', hash, 'status', 'scheduled', 'created_at', ISO, unpack(job.fields))
-            redis.call('ZADD', P .. ':scheduled:' .. queue, string.format('%.3f', due), job.id)
-            redis.call('SADD', P .. ':queues', P .. ':queue:' .. queue)
+            redis.call('HSET', hash, $field.status, $status.scheduled, $field.createdAt, ISO, unpack(job.fields))
+            redis.call('ZADD', $key.scheduled(queue), string.format('%.3f', due), job.id)
+            redis.call('SADD', $key.queues, $key.queue(queue))
           elseif extras.limit then
-            redis.call('HSET', hash, 'status', 'rate_limited', 'created_at', ISO, unpack(job.fields))
+            redis.call('HSET', hash, $field.status, $status.rateLimited, $field.createdAt, ISO, unpack(job.fields))
             if extras.ttl then redis.call('EXPIRE', hash, extras.ttl) end
             lines = lines + 1
             line(job.id, limit(job.id), lines, true)
             keys[extras.limit] = true
           else
-            redis.call('HSET', hash, 'status', 'queued', 'created_at', ISO, 'enqueued_at', ISO,
+            redis.call('HSET', hash, $field.status, $status.queued, $field.createdAt, ISO, $field.enqueuedAt, ISO,
               unpack(job.fields))
             if extras.ttl then
               redis.call('EXPIRE', hash, extras.ttl)
-              redis.call('EXPIRE', P .. ':job::' .. job.id .. ':dependencies', extras.ttl)
+              redis.call('EXPIRE', $key.dependencies(job.id), extras.ttl)
             end
             if extras.front then
-              redis.call('SADD', P .. ':queues', P .. ':queue:' .. queue)
-              if redis.call('LPUSH', P .. ':queue:' .. queue, job.id) == 1 then ring(queue) end
+              redis.call('SADD', $key.queues, $key.queue(queue))
+              if redis.call('LPUSH', $key.queue(queue), job.id) == 1 then ring(queue) end
             else
               local list = lists[queue] or {}
               lists[queue] = list
@@ -182,5 +194,5 @@ extension Lua {
           for key in pairs(keys) do fill(key) end
         end
 
-        """
+        """)
 }

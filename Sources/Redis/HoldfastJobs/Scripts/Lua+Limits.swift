@@ -1,3 +1,5 @@
+import HoldfastRedis
+
 extension Lua {
     /// Limits by key, as in RQ 3.0 (its `rate_limit.py`) and on the same Redis keys. The rate is Holdfast's own.
     /// - `rq:rl-keys` lists the limits, and `rq:rl:<key>` holds the settings of one.
@@ -16,40 +18,44 @@ extension Lua {
     /// - `vacate(job, key)` passes a job's place on to the next job, unless the job waits or runs.
     ///
     /// An error in a limit's keys never ends the script, because its earlier writes would stay. Maintenance tries
-    /// again. Needs lenient.
-    static let limits =
-        strayed + actual + """
+    /// again.
+    static let limits: LuaFragment = LuaFragment(
+        needs: "ISO NOW P STAMP call field int lenient ring", defines: "limit line places fill vacate", names: names,
+        [strayed, actual] + """
             local function limit(job)
-              local known = lenient('HMGET', P .. ':job:' .. job, 'rate_limit_key', 'rate_limit_concurrency',
-                'hf_rate_interval', 'hf_rate_burst') or {}
-              if not known[1] or known[1] == '' or not tonumber(known[2] or '') then return nil end
+              local known = lenient('HMGET', $key.job(job), $list(limit: $field.limit, $field.concurrency,
+                $field.rateInterval, $field.rateBurst)) or {}
+              if not known[$#limit.limit] or known[$#limit.limit] == '' or not tonumber(known[$#limit.concurrency] $
+                or '') then return nil end
               return known
             end
             local function line(job, known, order, decides)
-              local base = P .. ':rl:' .. known[1]
-              if not lenient('ZADD', base .. ':rate_limited', string.format('%.6f', NOW + order / 1000000), job) then
+              local base = $key.limit(known[$#limit.limit])
+              if not lenient('ZADD', base .. $tail.rateLimited, string.format('%.6f', NOW + order / 1000000), job) then
                 return false
               end
-              lenient('SADD', P .. ':rl-keys', known[1])
+              lenient('SADD', $key.limits, known[$#limit.limit])
               if decides or lenient('EXISTS', base) == 0 then
-                lenient('HSET', base, 'concurrency', known[2])
-                if known[3] then
-                  lenient('HSET', base, 'hf_interval', known[3], 'hf_burst', known[4] or '1')
+                lenient('HSET', base, $limitField.concurrency, known[$#limit.concurrency])
+                if known[$#limit.rateInterval] then
+                  lenient('HSET', base, $limitField.interval, known[$#limit.rateInterval], $limitField.burst, $
+                    known[$#limit.rateBurst] or '1')
                 else
-                  lenient('HDEL', base, 'hf_interval', 'hf_burst')
+                  lenient('HDEL', base, $limitField.interval, $limitField.burst)
                 end
               end
               return true
             end
             local places = 250
             local function fill(key)
-              local base, bucket, admitted = P .. ':rl:' .. key, P .. ':hf:due:' .. key, 0
-              local known = lenient('HMGET', base, 'concurrency', 'hf_interval', 'hf_burst') or {}
-              local used = lenient('ZCARD', base .. ':allowed')
+              local base, bucket, admitted = $key.limit(key), $key.bucket(key), 0
+              local known = lenient('HMGET', base, $list(known: $limitField.concurrency, $limitField.interval, $
+                $limitField.burst)) or {}
+              local used = lenient('ZCARD', base .. $tail.allowed)
               if not used then return 0 end
-              local free = (tonumber(known[1] or '') or 0) - used
-              local interval, due = tonumber(known[2] or ''), NOW
-              local burst = interval and interval * (tonumber(known[3] or '') or 1) or 0
+              local free = (tonumber($known.concurrency or '') or 0) - used
+              local interval, due = tonumber($known.interval or ''), NOW
+              local burst = interval and interval * (tonumber($known.burst or '') or 1) or 0
               local changed = false
               if interval then
                 -- An earlier rate, or a clock that was ahead, can leave more than a full bucket.
@@ -58,28 +64,30 @@ extension Lua {
                 due = math.min(math.max(stored, NOW), NOW + burst)
               end
               while admitted < free and places > 0 and (not interval or due + interval - NOW <= burst + 0.000001) do
-                local next = (lenient('ZRANGE', base .. ':rate_limited', 0, 0) or {})[1]
+                local next = (lenient('ZRANGE', base .. $tail.rateLimited, 0, 0) or {})[1]
                 if not next then break end
-                local hash = P .. ':job:' .. next
-                local job = lenient('HMGET', hash, 'origin', 'status', 'enqueue_at_front', 'hf_front',
-                  'rate_limit_key') or {}
+                local hash = $key.job(next)
+                local job = lenient('HMGET', hash, $list(job: $field.origin, $field.status, $field.atFront, $
+                  $field.front,
+                  $field.limit)) or {}
                 -- The entry of an expired job stays, and a later job may have its id.
-                local waits = job[1] and (job[2] == 'rate_limited' or job[5] == key and counts(next, job[1], job[2]))
+                local waits = $job.origin and ($job.status == $status.rateLimited or $job.limit == key $
+                  and counts(next, $job.origin, $job.status))
                 if not waits then
-                  if not lenient('ZREM', base .. ':rate_limited', next) then break end
-                elseif not lenient('LLEN', P .. ':queue:' .. job[1])
-                  or not lenient('ZADD', base .. ':allowed', STAMP, next)
+                  if not lenient('ZREM', base .. $tail.rateLimited, next) then break end
+                elseif not lenient('LLEN', $key.queue($job.origin))
+                  or not lenient('ZADD', base .. $tail.allowed, STAMP, next)
                 then
-                  lenient('ZADD', base .. ':rate_limited', STAMP, next)
+                  lenient('ZADD', base .. $tail.rateLimited, STAMP, next)
                   break
                 else
-                  lenient('ZREM', base .. ':rate_limited', next)
-                  lenient('SADD', P .. ':queues', P .. ':queue:' .. job[1])
-                  revive(next, job[1], job[2])
-                  lenient('HSET', hash, 'status', 'queued', 'enqueued_at', ISO)
-                  local push = (job[3] == '1' or job[4]) and 'LPUSH' or 'RPUSH'
-                  if lenient(push, P .. ':queue:' .. job[1], next) == 1 then ring(job[1]) end
-                  if job[4] then lenient('HDEL', hash, 'hf_front') end
+                  lenient('ZREM', base .. $tail.rateLimited, next)
+                  lenient('SADD', $key.queues, $key.queue($job.origin))
+                  revive(next, $job.origin, $job.status)
+                  lenient('HSET', hash, $field.status, $status.queued, $field.enqueuedAt, ISO)
+                  local push = ($job.atFront == '1' or $job.front) and 'LPUSH' or 'RPUSH'
+                  if lenient(push, $key.queue($job.origin), next) == 1 then ring($job.origin) end
+                  if $job.front then lenient('HDEL', hash, $field.front) end
                   admitted = admitted + 1
                   if interval then due = due + interval end
                 end
@@ -91,10 +99,10 @@ extension Lua {
               return admitted
             end
             local function vacate(job, key)
-              local status = field(P .. ':job:' .. job, 'status')
-              if status == 'queued' or status == 'started' then return end
-              if lenient('ZREM', P .. ':rl:' .. key .. ':allowed', job) == 1 then fill(key) end
+              local status = field($key.job(job), $field.status)
+              if status == $status.queued or status == $status.started then return end
+              if lenient('ZREM', $key.allowed(key), job) == 1 then fill(key) end
             end
 
-            """
+            """)
 }

@@ -1,3 +1,5 @@
+package import HoldfastRedis
+
 /// A job that has been present at two deaths of workers is a suspect. A worker runs one suspect at a time, so that a
 /// job which kills its workers reaches the crash limit alone.
 ///
@@ -15,40 +17,46 @@ extension Lua {
 
     /// `countCrash(hash, limit)` returns the job's crashes, and whether it must fail. A worker with a high limit
     /// expects many deaths, and suspects a plain job only near that limit.
-    package static let countCrash: String = """
+    package static let countCrash: LuaFragment = LuaFragment(
+        needs: "call field", defines: "countCrash", names: names,
+        """
         local function countCrash(hash, limit)
-          local crashes = call('HINCRBY', hash, 'hf_crashes', 1) or (call('HSET', hash, 'hf_crashes', 1) and 1)
+          local crashes = call('HINCRBY', hash, $field.crashes, 1) or (call('HSET', hash, $field.crashes, 1) and 1)
           local head = '["\(runFunction)",'
-          local isRun = string.sub(field(hash, 'data'), 1, #head) == head
-          call('HSET', hash, 'hf_suspect', crashes >= (isRun and 2 or math.max(2, limit - 3)) and 1 or 0)
+          local isRun = string.sub(field(hash, $field.data), 1, #head) == head
+          call('HSET', hash, $field.suspect, crashes >= (isRun and 2 or math.max(2, limit - 3)) and 1 or 0)
           -- The job of a run fails only if the run even kills the workers that want to end it.
           return crashes, crashes >= (isRun and math.max(limit, \(mostCrashesOfRun + 4)) or limit)
         end
 
-        """
+        """)
 
     /// Parts of ``JobScripts/take``.
     ///
     /// - `postponesSuspect(queue, job)` schedules a suspect if the worker has one already, so that any worker can take
     ///   it a second later. The worker must not even claim it, because its death would then count against that job too.
     /// - `recallSuspect()` puts one of these back into its queue, as soon as the worker is free for it.
-    static let suspects: String = """
+    static let suspects: LuaFragment = LuaFragment(
+        needs: "NOW P call field postponed records worker",
+        defines: "hasSuspect isTaken postponesSuspect recallSuspect", names: names,
+        """
         local hasSuspect
         local function isTaken()
           if hasSuspect then return true end
-          local job = call('GET', P .. ':hf:suspect:' .. worker)
-          local known = job and call('HMGET', records .. job, 'hf_crashes', 'status', 'worker_name')
-          return known and known[1] and known[2] == 'started' and known[3] == worker
+          local job = call('GET', $key.suspect(worker))
+          local known = job and call('HMGET', records .. job, $list(known: $field.crashes, $field.status, $
+            $field.worker))
+          return known and $known.crashes and $known.status == $status.started and $known.worker == worker
         end
         local function postponesSuspect(queue, job)
-          if field(records .. job, 'hf_suspect') ~= '1' then return false end
+          if field(records .. job, $field.suspect) ~= '1' then return false end
           if not isTaken() then
             hasSuspect = true
-            call('SET', P .. ':hf:suspect:' .. worker, job, 'EX', 86400)
+            call('SET', $key.suspect(worker), job, 'EX', 86400)
             return false
           end
-          if not call('ZADD', P .. ':scheduled:' .. queue, string.format('%.3f', NOW + 1), job) then return false end
-          call('HSET', records .. job, 'status', 'scheduled', 'origin', queue)
+          if not call('ZADD', $key.scheduled(queue), string.format('%.3f', NOW + 1), job) then return false end
+          call('HSET', records .. job, $field.status, $status.scheduled, $field.origin, queue)
           call('SADD', postponed, job)
           call('EXPIRE', postponed, 60)
           return true
@@ -57,16 +65,16 @@ extension Lua {
           for _ = 1, isTaken() and 0 or 100 do
             local job = call('SPOP', postponed)
             if not job then return end
-            local queue = field(records .. job, 'origin')
-            local due = field(records .. job, 'status') == 'scheduled'
-              and call('ZSCORE', P .. ':scheduled:' .. queue, job)
+            local queue = field(records .. job, $field.origin)
+            local due = field(records .. job, $field.status) == $status.scheduled
+              and call('ZSCORE', $key.scheduled(queue), job)
             -- Python's scheduler may have read the entry already, and would enqueue the job a second time.
-            local isOurs = due and call('EXISTS', P .. ':scheduler-lock:' .. queue) == 0
-            if isOurs and tonumber(due) <= NOW + 1.001 and call('LPUSH', P .. ':queue:' .. queue, job) then
-              call('ZREM', P .. ':scheduled:' .. queue, job)
-              return call('HSET', records .. job, 'status', 'queued')
+            local isOurs = due and call('EXISTS', $key.schedulerLock(queue)) == 0
+            if isOurs and tonumber(due) <= NOW + 1.001 and call('LPUSH', $key.queue(queue), job) then
+              call('ZREM', $key.scheduled(queue), job)
+              return call('HSET', records .. job, $field.status, $status.queued)
             end
           end
         end
-        """
+        """)
 }

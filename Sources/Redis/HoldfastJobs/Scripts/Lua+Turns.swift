@@ -1,3 +1,5 @@
+package import HoldfastRedis
+
 /// Jobs with different names in their field `hf_name` take turns in their queue, so that a batch buries no other work.
 ///
 /// The queue stays one list, which any worker takes from its head. `P:hf:turns:QUEUE` has the last job of each name.
@@ -9,18 +11,20 @@ extension Lua {
 
     /// `takeTurn(queue, job, name)` moves the job at the tail of a queue forward. It stays behind the jobs of its own
     /// name, and behind one further job of each other name.
-    package static let takeTurn: String = """
+    package static let takeTurn: LuaFragment = LuaFragment(
+        needs: "P call field", defines: "takeTurn", names: names,
+        """
         local function takeTurn(queue, job, name)
-          local list, lasts = P .. ':queue:' .. queue, P .. ':hf:turns:' .. queue
+          local list, lasts = $key.queue(queue), $key.turns(queue)
           local last, start, seen = field(lasts, name), 0, {}
           call('HSET', lasts, name, job)
           call('EXPIRE', lasts, 86400)
           if last == call('LINDEX', list, -2) then return end
-          if last ~= job and field(P .. ':job:' .. last, 'status') == 'queued' then
+          if last ~= job and field($key.job(last), $field.status) == $status.queued then
             start = call('LPOS', list, last, 'MAXLEN', \(deepestTurn))
           end
           for _, other in ipairs(start and call('LRANGE', list, start, start + \(longestRound)) or {}) do
-            local its = redis.pcall('HGET', P .. ':job:' .. other, 'hf_name') or ''
+            local its = redis.pcall('HGET', $key.job(other), $field.name) or ''
             if its == name then
               seen = {}
             elseif seen[its] then
@@ -31,5 +35,5 @@ extension Lua {
           end
         end
 
-        """
+        """)
 }

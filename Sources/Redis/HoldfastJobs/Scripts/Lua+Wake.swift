@@ -1,3 +1,5 @@
+import HoldfastRedis
+
 extension Lua {
     /// How much work with dependents one script does: 10 for each dependent, and 1 for each of its other dependencies.
     /// That is some 100 dependents and 2000 commands.
@@ -25,98 +27,100 @@ extension Lua {
     ///   is not theirs: it ends when the job starts.
     /// - `abandoned[job]` is true for a canceled job that counts as finished. It leaves the dependencies of its
     ///   dependents, because it would hold them up when their other dependencies finish.
-    ///
-    /// Needs push.
-    static let wake = """
+    static let wake: LuaFragment = LuaFragment(
+        needs: "P STAMP actual call counts field push revive startTTL",
+        defines: "looked abandoned expire met free aside overrule wake", names: names,
+        """
         local looked, abandoned = 0, {}
         local function expire(job, state)
-          if state ~= 'finished' and state ~= 'failed' and state ~= 'stopped' then return end
-          local left = call('PTTL', P .. ':job:' .. job) or -1
-          if left > 0 then call('PEXPIRE', P .. ':job:' .. job .. ':dependents', left) end
+          if state ~= $status.finished and state ~= $status.failed and state ~= $status.stopped then return end
+          local left = call('PTTL', $key.job(job)) or -1
+          if left > 0 then call('PEXPIRE', $key.dependents(job), left) end
         end
         local function met(child, job, tolerant)
-          local hash, set = P .. ':job:' .. child, P .. ':job::' .. child .. ':dependencies'
+          local hash, set = $key.job(child), $key.dependencies(child)
           local function scan(cursor) return call('SSCAN', set, cursor, 'COUNT', 16) or { '0', {} } end
           local function blocks(other)
             if other == job then return false end
             looked = looked + 1
             local state = actual(other)
-            if state == '' or state == 'finished' or state == 'failed' and tolerant then return false end
+            if state == '' or state == $status.finished or state == $status.failed and tolerant then return false end
             -- A dependency that had finished may have been enqueued again, and knows nothing of this job.
-            if call('SADD', P .. ':job:' .. other .. ':dependents', child) == 1 then expire(other, state) end
+            if call('SADD', $key.dependents(other), child) == 1 then expire(other, state) end
             return true
           end
           local page, order = scan('0'), nil
-          if page[1] ~= '0' then
-            local blocker = call('HGET', hash, 'hf_blocker')
+          if $page.cursor ~= '0' then
+            local blocker = call('HGET', hash, $field.blocker)
             if blocker and call('SISMEMBER', set, blocker) == 1 and blocks(blocker) then return false end
-            if blocker then call('HDEL', hash, 'hf_blocker') end
+            if blocker then call('HDEL', hash, $field.blocker) end
             -- After a restart or a failover the set has another order, in which the cursor would skip members.
-            order = redis.sha1hex(table.concat(page[2], ' ') .. call('SCARD', set) .. field(hash, 'created_at'))
-            local before, cursor = string.match(field(hash, 'hf_scan'), '^(%x+) (%d+)$')
+            order = redis.sha1hex(table.concat($page.members, ' ') .. call('SCARD', set) $
+              .. field(hash, $field.createdAt))
+            local before, cursor = string.match(field(hash, $field.scan), '^(%x+) (%d+)$')
             if before == order then page = scan(cursor) end
-            if before then call('HDEL', hash, 'hf_scan') end
+            if before then call('HDEL', hash, $field.scan) end
           end
           while true do
-            for _, other in ipairs(page[2]) do
+            for _, other in ipairs($page.members) do
               if blocks(other) then
-                if order then call('HSET', hash, 'hf_blocker', other) end
+                if order then call('HSET', hash, $field.blocker, other) end
                 return false
               end
             end
-            if page[1] == '0' then return true end
+            if $page.cursor == '0' then return true end
             if looked > \(maximumWaking) then
-              call('HSET', hash, 'hf_scan', order .. ' ' .. page[1])
+              call('HSET', hash, $field.scan, order .. ' ' .. $page.cursor)
               return 'later'
             end
-            page = scan(page[1])
+            page = scan($page.cursor)
           end
         end
         local function free(child, job, status)
-          local hash = P .. ':job:' .. child
+          local hash = $key.job(child)
           looked = looked + 10
-          local own, queue = field(hash, 'status'), field(hash, 'origin')
-          local waits = own == 'deferred'
-            or call('ZSCORE', P .. ':deferred:' .. queue, child) and counts(child, queue, own)
+          local own, queue = field(hash, $field.status), field(hash, $field.origin)
+          local waits = own == $status.deferred
+            or call('ZSCORE', $key.deferred(queue), child) and counts(child, queue, own)
           if not waits then
             -- Python leaves the entry if it enqueues a deferred job at once.
-            if own == 'started' or own == 'finished' or own == 'failed' then
-              call('ZREM', P .. ':deferred:' .. queue, child)
+            if own == $status.started or own == $status.finished or own == $status.failed then
+              call('ZREM', $key.deferred(queue), child)
             end
             return nil
           end
-          local tolerant = field(hash, 'allow_dependency_failures') == '1'
-          if status ~= 'finished' and not tolerant then return false end
-          if abandoned[job] then call('SREM', P .. ':job::' .. child .. ':dependencies', job) end
+          local tolerant = field(hash, $field.toleratesFailures) == '1'
+          if status ~= $status.finished and not tolerant then return false end
+          if abandoned[job] then call('SREM', $key.dependencies(child), job) end
           local ready = met(child, job, tolerant)
           if ready ~= true then return ready end
-          call('ZREM', P .. ':deferred:' .. queue, child)
+          call('ZREM', $key.deferred(queue), child)
           revive(child, queue, own)
-          push(queue, child, field(hash, 'enqueue_at_front') == '1')
+          push(queue, child, field(hash, $field.atFront) == '1')
           startTTL(hash)
           return true
         end
         local function aside(job, status)
-          local waiting, number, entry = P .. ':job:' .. job .. ':dependents', 0, ''
+          local waiting, number, entry = $key.dependents(job), 0, ''
           repeat
             entry = job .. ':' .. status .. ':' .. STAMP .. ':' .. number
             number = number + 1
-          until call('RENAMENX', waiting, P .. ':hf:wake:' .. entry) ~= 0
-          call('PERSIST', P .. ':hf:wake:' .. entry)
-          call('ZADD', P .. ':hf:wakes', STAMP, entry)
-          if status == 'failed' then call('HSET', P .. ':hf:wakes:' .. job, entry, status) end
+          until call('RENAMENX', waiting, $key.wake(entry)) ~= 0
+          call('PERSIST', $key.wake(entry))
+          call('ZADD', $key.wakes, STAMP, entry)
+          if status == $status.failed then call('HSET', $key.jobWakes(job), entry, status) end
           return entry
         end
         local function overrule(job)
-          local entries = call('HKEYS', P .. ':hf:wakes:' .. job) or {}
+          local entries = call('HKEYS', $key.jobWakes(job)) or {}
           for _, entry in ipairs(entries) do
-            call('HSET', P .. ':hf:wakes:' .. job, entry, 'finished')
-            call('DEL', P .. ':hf:woken:' .. entry)
+            call('HSET', $key.jobWakes(job), entry, $status.finished)
+            call('DEL', $key.woken(entry))
           end
           return entries
         end
         local function wake(job, status)
-          local waiting = P .. ':job:' .. job .. ':dependents'
+          local waiting = $key.dependents(job)
           local count = call('SCARD', waiting) or 0
           if count == 0 then return nil end
           \(wakingBound)
@@ -129,5 +133,5 @@ extension Lua {
           end
         end
 
-        """
+        """)
 }

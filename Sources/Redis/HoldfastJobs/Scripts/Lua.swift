@@ -1,3 +1,5 @@
+package import HoldfastRedis
+
 /// Lua code that several scripts share. Each script is put together from these pieces once, when its constant is
 /// created.
 ///
@@ -8,7 +10,7 @@
 /// All times come from the server's `TIME`, so the clocks of workers do not matter.
 package enum Lua {
     /// The definitions with which every script starts.
-    package static let prelude = basics + jobBasics
+    package static let prelude: LuaFragment = LuaFragment(LuaText([basics, jobBasics]))
 
     /// - `P`: the prefix of all keys.
     /// - `NOW`, `SEC`, `USEC`: the server's time in seconds, and its two parts.
@@ -16,8 +18,10 @@ package enum Lua {
     /// - `field(hash, name)` returns a field, or ''.
     /// - `int(number)` returns a whole number as text. Use it for commands that run once per job: Redis writes the
     ///   numbers that a script passes with 17 digits, which costs more than the rest of the command.
-    package static let basics = """
-        local P = ARGV[1]
+    package static let basics: LuaFragment = LuaFragment(
+        defines: "P call T SEC USEC NOW field written int", names: names,
+        """
+        local P = $prefix
         local call = redis.call
         local T = redis.call('TIME')\(TestClock.lua)
         local SEC, USEC = tonumber(T[1]), tonumber(T[2])
@@ -35,13 +39,15 @@ package enum Lua {
           return text
         end
 
-        """
+        """)
 
     /// - `STAMP`: the time as text for streams and executions. `ISO`: as text for jobs and workers (H. Hinnant's
     ///   civil_from_days).
     /// - `ring(queue)`: call it after a push into an empty queue. If the queue `hasBell`, it wakes one idle worker, see
     ///   ``Worker/waitForBells(of:in:_:)``.
-    package static let jobBasics = """
+    package static let jobBasics: LuaFragment = LuaFragment(
+        needs: "P SEC USEC", defines: "STAMP ISO hasBell ring", names: names,
+        """
         local STAMP = string.format('%d.%06d', SEC, USEC)
         local ISO
         do
@@ -59,15 +65,15 @@ package enum Lua {
           ISO = string.format('%04d-%02d-%02dT%02d:%02d:%02d.%06dZ', year, month, day,
             floor(rest / 3600), floor(rest / 60) % 60, rest % 60, USEC)
         end
-        local function hasBell(queue) return KEYS[1] or string.find(queue, '\(QueueName.subqueueMark)', 1, true) end
+        local function hasBell(queue) return $isCluster or string.find(queue, '\(QueueName.subqueueMark)', 1, true) end
         local function ring(queue)
-          local bell = hasBell(queue) and P .. ':hf:bell:' .. queue
+          local bell = hasBell(queue) and $key.bell(queue)
           if not bell or redis.pcall('LLEN', bell) ~= 0 then return end
           redis.pcall('RPUSH', bell, '')
           redis.pcall('EXPIRE', bell, 60)
         end
 
-        """
+        """)
 
     /// `lenient(…)` runs a command whose error does not end the script. It returns nil then, and keeps the first error
     /// in `trouble`.
@@ -76,7 +82,9 @@ package enum Lua {
     /// that handle a batch forgive before their first write: a broken key of one job must not stop the script in the
     /// middle of the others. But `forgive()` ends the script if the server refuses all writes, as a replica does, or a
     /// server whose disk is full. Otherwise nothing would be written, and the answer would say that all went well.
-    static let lenient = """
+    static let lenient: LuaFragment = LuaFragment(
+        needs: "P call", defines: "trouble lenient forgive", names: names,
+        """
         local trouble = ''
         local function lenient(...)
           local reply = redis.pcall(...)
@@ -87,15 +95,17 @@ package enum Lua {
           return reply
         end
         local function forgive()
-          redis.call('DEL', P .. ':hf:nothing')
+          redis.call('DEL', $key.nothing)
           call = lenient
         end
 
-        """
+        """)
 
     /// `attempt(body, …)` calls `body(…)` for one entry of a batch. An error does not end the script: the call returns
-    /// nil, and `trouble` keeps the first error. Needs lenient.
-    static let attempt = """
+    /// nil, and `trouble` keeps the first error.
+    static let attempt: LuaFragment = LuaFragment(
+        needs: "trouble", defines: "attempt",
+        """
         local function attempt(body, ...)
           local fine, reply = pcall(body, ...)
           if fine then return reply end
@@ -103,7 +113,7 @@ package enum Lua {
           return nil
         end
 
-        """
+        """)
 
     /// How many values a script passes to one command. Lua's stack holds 8000.
     static let chunk = 4000

@@ -16,7 +16,7 @@ package final class TestClock: Runtime {
     private static let shift: String = """
 
         do
-          local time = T[1] * 1000000 + T[2] + (redis.call('GET', P .. ':hf:skipped') or 0)
+          local time = T[1] * 1000000 + T[2] + (redis.call('GET', P .. '\(JobKey.skipped.rawValue)') or 0)
           T = { math.floor(time / 1000000), time % 1000000 }
         end
         """

@@ -7,4 +7,6 @@ struct JobField: Hashable {
         self.name = name
         self.value = value
     }
+
+    init(_ field: JobRecord.Field, _ value: String) { self.init(field.rawValue, value) }
 }

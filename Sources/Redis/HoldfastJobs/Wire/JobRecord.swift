@@ -65,35 +65,17 @@ public struct JobRecord: Sendable, Hashable {
 }
 
 extension JobRecord {
-    /// The fields that Holdfast adds to RQ's record. RQ's readers ignore them.
-    enum OwnField {
-        static let token = "hf_token"
-        static let executions = "hf_executions"
-        static let crashes = "hf_crashes"
-        /// The execution that recorded the last outcome. A repeat of that outcome is recognised by it.
-        static let completedBy = "hf_completed_by"
-        static let uniqueKey = "hf_unique"
-        static let generation: String = "hf_generation"
-        static let atMostOnce: String = "hf_at_most_once"
-        static let marks: String = "hf_marks"
-        /// The rate of a limit: seconds from one job to the next, and how many may start at once.
-        static let rateInterval = "hf_rate_interval"
-        static let rateBurst = "hf_rate_burst"
-        /// The random part of a retry's pause, 0 to 1.
-        static let retryJitter = "hf_retry_jitter"
-    }
-
     /// - Throws: ``JobsError`` with `noSuchJob` if `data` is missing, as in RQ, and `unreadable` for an unknown status
     ///   or an invalid queue name.
     init(id: JobID, fields: [String: [UInt8]], queue fallback: QueueName? = nil) throws(JobsError) {
-        func text(_ name: String) -> String? { fields[name].map { String(decoding: $0, as: UTF8.self) } }
-        func time(_ name: String) -> WallTime? { text(name).flatMap(RQTime.parse) }
-        guard let data = fields["data"] else { throw JobsError(.noSuchJob, "there is no job \(id)") }
-        let statusText = text("status") ?? JobStatus.created.rawValue
+        func text(_ name: Field) -> String? { fields[job: name].map { String(decoding: $0, as: UTF8.self) } }
+        func time(_ name: Field) -> WallTime? { text(name).flatMap(RQTime.parse) }
+        guard let data = fields[job: .data] else { throw JobsError(.noSuchJob, "there is no job \(id)") }
+        let statusText = text(.status) ?? JobStatus.created.rawValue
         guard let status = JobStatus(rawValue: statusText) else {
             throw JobsError(.unreadable, "the job \(id) has the unknown status \"\(statusText.prefix(40))\"")
         }
-        if let origin = text("origin") {
+        if let origin = text(.origin) {
             queue = try QueueName(origin)
         } else if let fallback {
             queue = fallback
@@ -103,26 +85,26 @@ extension JobRecord {
         self.id = id
         self.data = data
         self.status = status
-        description = text("description") ?? ""
-        createdAt = time("created_at")
-        enqueuedAt = time("enqueued_at")
-        startedAt = time("started_at")
-        endedAt = time("ended_at")
-        workerName = text("worker_name") ?? ""
-        timeout = Self.timeout(field: text("timeout"))
-        resultTTL = Retention(field: text("result_ttl"))
-        failureTTL = Retention(field: text("failure_ttl"))
-        retriesLeft = text("retries_left").flatMap { Int($0) }
-        retryIntervals = JSONList.integers(text("retry_intervals") ?? "")
-        repeatsLeft = text("repeats_left").flatMap { Int($0) }
-        dependencies = JSONList.texts(text("dependency_ids") ?? "").compactMap { try? JobID(existing: $0) }
-        group = text("group_id").flatMap { try? GroupName($0) }
-        uniqueKey = text(OwnField.uniqueKey)
+        description = text(.description) ?? ""
+        createdAt = time(.createdAt)
+        enqueuedAt = time(.enqueuedAt)
+        startedAt = time(.startedAt)
+        endedAt = time(.endedAt)
+        workerName = text(.worker) ?? ""
+        timeout = Self.timeout(field: text(.timeout))
+        resultTTL = Retention(field: text(.resultTTL))
+        failureTTL = Retention(field: text(.failureTTL))
+        retriesLeft = text(.retriesLeft).flatMap { Int($0) }
+        retryIntervals = JSONList.integers(text(.retryIntervals) ?? "")
+        repeatsLeft = text(.repeatsLeft).flatMap { Int($0) }
+        dependencies = JSONList.texts(text(.dependencies) ?? "").compactMap { try? JobID(existing: $0) }
+        group = text(.group).flatMap { try? GroupName($0) }
+        uniqueKey = text(.uniqueKey)
         limit = JobLimit(text: text)
-        meta = fields["meta"] ?? []
-        executions = text(OwnField.executions).flatMap { Int($0) } ?? 0
-        token = text(OwnField.token).flatMap { Int64($0) } ?? 0
-        crashes = text(OwnField.crashes).flatMap { Int($0) } ?? 0
+        meta = fields[job: .meta] ?? []
+        executions = text(.executions).flatMap { Int($0) } ?? 0
+        token = text(.token).flatMap { Int64($0) } ?? 0
+        crashes = text(.crashes).flatMap { Int($0) } ?? 0
     }
 
     /// The default is 180 s, as in RQ. Zero and negative values mean no limit.

@@ -55,19 +55,19 @@ public struct JobResult: Sendable, Hashable, Codable {
 
     /// Reads a stream entry's id and fields.
     init(jobID: JobID, entry: String, fields: [String: [UInt8]]) throws(JobsError) {
-        func text(_ name: String) -> String? { fields[name].map { String(decoding: $0, as: UTF8.self) } }
-        guard let number = text("type").flatMap({ Int($0) }), let outcome = Outcome(rawValue: number) else {
+        func text(_ name: Field) -> String? { fields[name.rawValue].map { String(decoding: $0, as: UTF8.self) } }
+        guard let number = text(.type).flatMap({ Int($0) }), let outcome = Outcome(rawValue: number) else {
             throw JobsError(.unreadable, "the job \(jobID) has a result of an unknown type")
         }
         self.jobID = jobID
         self.outcome = outcome
         self.entry = entry
-        workerName = text("worker_name") ?? ""
-        executionID = text("execution_id")
-        isRefusal = text("hf_refused").map { $0 == "1" }
+        workerName = text(.worker) ?? ""
+        executionID = text(.execution)
+        isRefusal = text(.refused).map { $0 == "1" }
         let milliseconds = entry.split(separator: "-").first.flatMap { Int64($0) } ?? 0
         recordedAt = WallTime(microseconds: milliseconds.multipliedReportingOverflow(by: 1000).partialValue)
-        if let encoded = text("return_value") {
+        if let encoded = text(.value) {
             guard let value = Data(base64Encoded: encoded) else {
                 throw JobsError(.unreadable, "the result of the job \(jobID) is not valid base64")
             }
@@ -77,7 +77,7 @@ public struct JobResult: Sendable, Hashable, Codable {
         }
         // Python records no text for this.
         let usedUp: String? = outcome == .maximumRetriesExceeded ? "it asked for more retries than it has" : nil
-        failure = text("exc_string").map(Self.decode(failure:)) ?? usedUp
+        failure = text(.failure).map(Self.decode(failure:)) ?? usedUp
     }
 
     /// When Python enqueues a job under a used id, the old results stay. Their times are in whole milliseconds. A job

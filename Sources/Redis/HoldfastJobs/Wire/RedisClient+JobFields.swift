@@ -3,12 +3,13 @@ import HoldfastRedis
 extension RedisClient {
     /// Reads some fields of jobs in one round trip, without their arguments, which may have megabytes.
     /// - Returns: the values for each job; nil for a job that does not exist.
-    func fields(_ names: [RedisArgument], of jobs: [JobID], _ keys: RQKeys) async throws(RedisError) -> [[RedisReply]?]
+    func fields(_ names: [JobRecord.Field], of jobs: [JobID], _ keys: RQKeys) async throws(RedisError)
+        -> [[RedisReply]?]
     {
         if jobs.isEmpty { return [] }
         let commands = jobs.flatMap { job in
             let key = RedisArgument(keys.job(job))
-            return [RedisCommand("HEXISTS", key, "data"), RedisCommand("HMGET", arguments: [key] + names)]
+            return [RedisCommand("HEXISTS", key, JobRecord.Field.data.argument), JobRecord.Field.query(names, of: key)]
         }
         let replies = try await pipeline(commands.map(\.idempotent)).map { (reply) throws(RedisError) in try reply.get()
         }
@@ -31,7 +32,7 @@ extension RedisClient {
             } catch {
                 guard error.serverPrefix == "NOPERM" else { throw error }
                 // A user who may only read gets the statuses as they are written.
-                return try await fields(["status"], of: jobs.map { JobID(unchecked: $0) }, keys)
+                return try await fields([.status], of: jobs.map { JobID(unchecked: $0) }, keys)
                     .map { $0?[0].text.flatMap(JobStatus.init(rawValue:)) }
             }
             found += (reply.array ?? []).map { $0.text.flatMap(JobStatus.init(rawValue:)) }

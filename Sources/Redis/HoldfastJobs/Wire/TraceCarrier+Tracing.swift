@@ -3,7 +3,7 @@ import HoldfastValues
 package import Tracing
 
 extension TraceCarrier {
-    static let field = "hf_trace"
+    static let field = JobRecord.Field.trace.rawValue
     /// Longer fields are ignored. `tracestate` alone may have 512 bytes.
     static let maximumBytes = 8192
 

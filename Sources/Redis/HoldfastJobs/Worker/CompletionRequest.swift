@@ -37,8 +37,14 @@ struct CompletionRequest {
         var arguments = [RedisArgument(groups.count)]
         for (section, completions) in groups {
             let ran = completions.reduce(0) { $0 + $1.span.seconds }
-            arguments += [RedisArgument(section.queue.text), RedisArgument(section.keep)]
-            arguments += [RedisArgument(ran), RedisArgument(completions.count)]
+            arguments += JobScripts.SuccessSection.arguments {
+                switch $0 {
+                case .queue: RedisArgument(section.queue.text)
+                case .keep: RedisArgument(section.keep)
+                case .ran: RedisArgument(ran)
+                case .count: RedisArgument(completions.count)
+                }
+            }
             for completion in completions { arguments += completion.plainArguments }
         }
         for completion in others { arguments += completion.arguments }

@@ -59,17 +59,30 @@ struct Completion: Sendable {
     /// Its arguments, if it is not part of a section.
     var arguments: [RedisArgument] {
         let (kind, value, rule) = outcome.arguments(chance: execution.chance)
-        return execution.address + [
-            RedisArgument(RQTime.seconds(begunAt)), RedisArgument(span.seconds), kind, value, rule,
-            RedisArgument(execution.keep),
-        ]
+        return JobScripts.Outcome.arguments {
+            switch $0 {
+            case .queue: RedisArgument(execution.queue.text)
+            case .job: RedisArgument(execution.job.text)
+            case .execution: RedisArgument(execution.id)
+            case .started: RedisArgument(RQTime.seconds(begunAt))
+            case .ran: RedisArgument(span.seconds)
+            case .kind: kind
+            case .value: value
+            case .rule: rule
+            case .keep: RedisArgument(execution.keep)
+            }
+        }
     }
 
     /// Its arguments in a section of plain successes.
     var plainArguments: [RedisArgument] {
-        [
-            RedisArgument(execution.job.text), RedisArgument(execution.id), RedisArgument(RQTime.seconds(begunAt)),
-            outcome.arguments(chance: 0).value,
-        ]
+        JobScripts.PlainSuccess.arguments {
+            switch $0 {
+            case .job: RedisArgument(execution.job.text)
+            case .execution: RedisArgument(execution.id)
+            case .started: RedisArgument(RQTime.seconds(begunAt))
+            case .value: outcome.arguments(chance: 0).value
+            }
+        }
     }
 }

@@ -4,6 +4,9 @@ import HoldfastValues
 
 /// The answer of ``JobScripts/take``.
 struct TakeReply {
+    private typealias Head = JobScripts.TakeHead
+    private typealias More = JobScripts.TakeMore
+
     /// The paused queues, from which nothing is taken; `*` for all.
     let closed: [Substring]
     let skipped: Int
@@ -15,19 +18,19 @@ struct TakeReply {
     let executions: [Execution]
 
     /// How many parts come before the first queue's.
-    private static let head = 5
+    private static let head: Int = Head.allCases.count
 
     /// - Parameter arrival: When the reply came, by this machine's clock.
     /// - Returns: nil if the reply has another shape.
     init?(_ reply: RedisReply, to request: TakeRequest, at arrival: Instant) {
-        guard let parts = reply.array, parts.count >= Self.head, let closed = parts[0].text,
-            let time = parts[2].text.flatMap(RQTime.parseSeconds), parts[3].text != nil
+        guard let parts = reply.array, parts.count >= Self.head, let closed = parts[Head.closed.index].text,
+            let time = parts[Head.time.index].text.flatMap(RQTime.parseSeconds), parts[Head.trouble.index].text != nil
         else { return nil }
         self.closed = closed.split(separator: ",")
-        skipped = Int(parts[1].integer ?? 0)
-        trouble = parts[3]
-        isCut = parts[4].integer != 0
-        areJobsAside = parts[4].integer == 2
+        skipped = Int(parts[Head.skipped.index].integer ?? 0)
+        trouble = parts[Head.trouble.index]
+        isCut = parts[Head.more.index].integer != More.nothing.rawValue
+        areJobsAside = parts[Head.more.index].integer == More.aside.rawValue
         var executions: [Execution] = []
         var at = Self.head
         while at < parts.count {
@@ -59,6 +62,8 @@ struct TakeReply {
 extension Execution {
     /// The settings and counters of an execution, as the take script returns them.
     struct Terms {
+        private typealias Part = JobScripts.TakeTerms
+
         let timeout: Duration?
         let token: Int64
         let attempt: Int
@@ -87,12 +92,14 @@ extension Execution {
                 self = .usual
                 return
             }
-            guard parts.count >= 5, let field = parts[0].text, let token = parts[1].integer,
-                let attempt = parts[2].integer, let crashes = parts[3].integer, let keep = parts[4].text
+            guard parts.count > Part.keep.index, let field = parts[Part.timeout.index].text,
+                let token = parts[Part.token.index].integer,
+                let attempt = parts[Part.executions.index].integer, let crashes = parts[Part.crashes.index].integer,
+                let keep = parts[Part.keep.index].text
             else { return nil }
             self.init(field: field, token: token, attempt: Int(attempt), crashes: Int(crashes), keep: keep)
-            repetition = parts.dropFirst(5).first?.integer ?? 0
-            marks = parts.dropFirst(6).first?.text.flatMap(WorkMarks.init(field:))
+            repetition = parts.dropFirst(Part.repeats.index).first?.integer ?? 0
+            marks = parts.dropFirst(Part.marks.index).first?.text.flatMap(WorkMarks.init(field:))
         }
     }
 }

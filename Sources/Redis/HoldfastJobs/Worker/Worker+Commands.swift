@@ -43,9 +43,15 @@ extension Worker {
         let reason = JobResult.encode(failure: JobAdministration.stopReason)
         for execution in executions {
             do {
-                let reply = try await partitions[execution.partition].run(
-                    JobScripts.stop,
-                    [RedisArgument(execution.job.text), RedisArgument(execution.id), 0, RedisArgument(reason)])
+                let arguments = JobScripts.Stop.arguments {
+                    switch $0 {
+                    case .job: RedisArgument(execution.job.text)
+                    case .execution: RedisArgument(execution.id)
+                    case .tellsWorkers: 0
+                    case .reason: RedisArgument(reason)
+                    }
+                }
+                let reply = try await partitions[execution.partition].run(JobScripts.stop, arguments)
                 // No stop was recorded: the execution ended before, or the job is gone. Either way it is no longer this
                 // worker's.
                 interrupt(execution, JobAdministration.stops(reply).isEmpty ? .leaseLost : .stopped)

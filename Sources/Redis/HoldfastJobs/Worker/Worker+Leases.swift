@@ -34,12 +34,16 @@ extension Worker {
 
     private func renew(_ executions: ArraySlice<Execution>, in partition: WorkerPartition) async throws(RedisError) {
         let sent = client.runtime.now
+        let arguments = JobScripts.Renew.arguments {
+            switch $0 {
+            case .worker: RedisArgument(name)
+            case .lease: RedisArgument(configuration.lease.milliseconds)
+            case .margin: RedisArgument(WorkerConfiguration.margin)
+            }
+        }
         let reply = try await partition.run(
             JobScripts.renew,
-            [
-                RedisArgument(name), RedisArgument(configuration.lease.milliseconds),
-                RedisArgument(WorkerConfiguration.margin),
-            ] + executions.flatMap { $0.address + [RedisArgument(RQTime.seconds($0.claimedAt))] })
+            arguments + executions.flatMap { $0.address + [RedisArgument(RQTime.seconds($0.claimedAt))] })
         guard let verdicts = reply.array, verdicts.count == executions.count + 1 else {
             throw RedisError(.unexpectedReply, .answered, "the renewal answered \(reply)", server: client.server)
         }

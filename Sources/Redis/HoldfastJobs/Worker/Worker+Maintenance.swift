@@ -33,10 +33,12 @@ extension Worker {
     /// one command.
     private func isIdle(_ partition: WorkerPartition) async -> Bool {
         guard state.withLock({ $0.partitions[partition.index].lostTakes.isEmpty }) else { return false }
-        let names: [String] =
-            ["hf:wakes", "hf:batches", "hf:staged", "rl-keys"]
-            + allQueues.flatMap { queue in ["queue", "wip", "lease", "ready", "scheduled"].map { "\($0):\(queue)" } }
-        var keys: [String] = names.map { "\(partition.keys.prefix):\($0)" }
+        let names: RQKeys = partition.keys
+        var keys: [String] = [.wakes, .batches, .staged, .limits].map { names.key($0) }
+        for queue in allQueues {
+            keys += [names.queue(queue), names.key(.ready, queue.text)]
+            keys += [.started, .leases, .scheduled].map { names.registry($0, of: queue) }
+        }
         if let absent = subqueues?.absentKey(in: partition.client) { keys.append(absent) }
         let command: RedisCommand = RedisCommand("EXISTS", arguments: keys.map { RedisArgument($0) })
         // A partition that is split could not be maintained anyway.
@@ -90,10 +92,14 @@ extension Worker {
                 + "longer than its lease. Find out what the job does to its workers, then requeue it")
         return try await inPieces(of: allQueues) { (queues) throws(RedisError) in
             guard try await mayRepair(partition) else { return false }
-            let arguments: [RedisArgument] = [
-                partition.prefix, RedisArgument(WorkerConfiguration.repairBatch), RedisArgument(limit),
-                RedisArgument(reason),
-            ]
+            let terms = JobScripts.Repair.arguments {
+                switch $0 {
+                case .most: RedisArgument(WorkerConfiguration.repairBatch)
+                case .crashLimit: RedisArgument(limit)
+                case .reason: RedisArgument(reason)
+                }
+            }
+            let arguments = [partition.prefix] + terms
             // Not with `run`, which would repeat an unsent call on the next server.
             let reply = try await partition.call([(JobScripts.repair, arguments + queueArguments(queues))])[0].get()
             let parts = reply.array ?? []
@@ -152,7 +158,13 @@ extension Worker {
 
     /// - Returns: Whether there are more.
     func settleSomeBatches(in partition: WorkerPartition) async throws(RedisError) -> Bool {
-        let reply = try await partition.run(JobScripts.settle, ["", 0])
+        let arguments = JobScripts.Settle.arguments {
+            switch $0 {
+            case .batch: ""
+            case .deletes: 0
+            }
+        }
+        let reply = try await partition.run(JobScripts.settle, arguments)
         emit(trouble: reply.array?.first, in: partition)
         return reply.array?.last?.integer == 1
     }
@@ -189,7 +201,7 @@ extension Worker {
     func sweep(_ partition: WorkerPartition) async throws(RedisError) {
         for _ in 0..<WorkerConfiguration.maximumSweeps {
             let reply = try await partition.run(
-                JobScripts.sweep, WorkerConfiguration.sweepSample.map { RedisArgument($0) })
+                JobScripts.sweep, JobScripts.Sweep.arguments { RedisArgument(WorkerConfiguration.sweepSample(of: $0)) })
             emit(trouble: reply.array?.first, in: partition)
             if reply.array?.last?.integer != 1 { return }
         }

@@ -23,20 +23,20 @@ extension Worker {
         if completion.isReported { return }
         var info = completion.execution.info
         if case .unfinished(begun: false) = completion.outcome {} else { info.ran = completion.span }
-        switch (verdict, completion.outcome) {
-        case ("stopped", _): emit(.jobStopped(info))
-        case ("finished", _), ("repeated", .success): emit(.finished(info))
-        case ("repeated", .failure(let reason, _, _)), ("repeated", .later(let reason, _, _)):
+        switch (JobReply(rawValue: verdict), completion.outcome) {
+        case (.stopped, _): emit(.jobStopped(info))
+        case (.finished, _), (.repeated, .success): emit(.finished(info))
+        case (.repeated, .failure(let reason, _, _)), (.repeated, .later(let reason, _, _)):
             emit(.failed(info, reason: reason, next: .failed))
-        case (let text, .failure(let reason, _, _)), (let text, .later(let reason, _, _)):
-            if let next = WorkerEvent.AfterFailure(rawValue: text) {
+        case (_, .failure(let reason, _, _)), (_, .later(let reason, _, _)):
+            if let next = WorkerEvent.AfterFailure(rawValue: verdict) {
                 emit(.failed(info, reason: reason, next: next))
             } else {
                 emit(.staleCompletionRefused(info))
             }
         // Also if another worker has the job already: the purpose was to hand it on.
         case (_, .unfinished): emit(.returned(info))
-        case ("failed", .success): emit(.failed(info, reason: JobScripts.unrecordable, next: .failed))
+        case (.failed, .success): emit(.failed(info, reason: JobScripts.unrecordable, next: .failed))
         default: emit(.staleCompletionRefused(info))
         }
     }
@@ -66,8 +66,8 @@ extension Worker {
             // Python's cancel and delete leave the other two records as well.
             return [
                 RedisCommand("ZREM", RedisArgument(keys.executions(execution.job)), RedisArgument(execution.id)),
-                RedisCommand("DEL", RedisArgument("\(keys.prefix):execution:\(member)")),
-                RedisCommand("SREM", RedisArgument("\(keys.worker(name)):executions"), RedisArgument(member)),
+                RedisCommand("DEL", RedisArgument(keys.key(.execution, member))),
+                RedisCommand("SREM", RedisArgument(keys.key(.workerExecutions, name)), RedisArgument(member)),
             ]
         }
         _ = try? await partition.client.pipeline(commands)

@@ -31,18 +31,24 @@ extension Worker {
     private func sendRegistration(to partition: WorkerPartition) async throws(RedisError) -> Duration {
         let process = ProcessInfo.processInfo
         let host = process.hostName
-        let fields: [(String, String)] = [
-            ("queues", queues.map(\.text).joined(separator: ",")), ("pid", String(process.processIdentifier)),
-            ("hostname", host), ("ip_address", host), ("version", "holdfast"), ("python_version", "Swift 6"),
-            ("state", "idle"), ("successful_job_count", "0"), ("failed_job_count", "0"), ("total_working_time", "0"),
-            (EarlierRelease.absentField, "1"), (RQKeys.controlsField, "1"),
+        let fields: [(WorkerField, String)] = [
+            (.queues, queues.map(\.text).joined(separator: ",")), (.pid, String(process.processIdentifier)),
+            (.hostname, host), (.address, host), (.version, "holdfast"), (.language, "Swift 6"),
+            (.state, "idle"), (.successes, "0"), (.failures, "0"), (.workingTime, "0"),
+            (.controls, "1"),
         ]
-        var arguments = [
-            RedisArgument(name), RedisArgument(instanceID), RedisArgument(WorkerConfiguration.staysListed),
-            keepsName, RedisArgument(queues.count),
-        ]
+        var arguments = JobScripts.Register.arguments {
+            switch $0 {
+            case .worker: RedisArgument(name)
+            case .instance: RedisArgument(instanceID)
+            case .staysListed: RedisArgument(WorkerConfiguration.staysListed)
+            case .keepsName: keepsName
+            case .queueCount: RedisArgument(queues.count)
+            }
+        }
         arguments += queueArguments(queues)
-        for (field, value) in fields { arguments += [RedisArgument(field), RedisArgument(value)] }
+        for (field, value) in fields { arguments += [field.argument, RedisArgument(value)] }
+        arguments += [RedisArgument(EarlierRelease.absentField), "1"]
         let reply = try await partition.run(JobScripts.register, arguments)
         return .milliseconds(reply.integer ?? 0)
     }
@@ -58,12 +64,17 @@ extension Worker {
             do { try await client.runtime.sleep(for: configuration.heartbeatInterval) } catch { return }
             let state = state.withLock { $0.machine.isIdle } ? "idle" : "busy"
             do {
+                let arguments = JobScripts.Heartbeat.arguments {
+                    switch $0 {
+                    case .worker: RedisArgument(name)
+                    case .instance: RedisArgument(instanceID)
+                    case .staysListed: RedisArgument(WorkerConfiguration.staysListed)
+                    case .keepsName: keepsName
+                    case .state: RedisArgument(state)
+                    }
+                }
                 let reply = try await partition.client.runSplitTolerant(
-                    JobScripts.heartbeat,
-                    arguments: [
-                        partition.prefix, RedisArgument(name), RedisArgument(instanceID),
-                        RedisArgument(WorkerConfiguration.staysListed), keepsName, RedisArgument(state),
-                    ])
+                    JobScripts.heartbeat, arguments: [partition.prefix] + arguments)
                 if reply.integer == 0, try await sendRegistration(to: partition) != .zero, isFirst {
                     // Two workers of one name share a list of executions, and each would return the other's jobs.
                     self.state.withLock { $0.isReplaced = true }
@@ -83,8 +94,13 @@ extension Worker {
         guard partitions.count == 1 || (try? partition.client.serverInfo()) != nil else { return }
         do {
             try await returnLostTakes(in: partition)
-            try await partition.run(
-                JobScripts.deregister, [RedisArgument(name), RedisArgument(instanceID)] + queueArguments(queues))
+            let arguments = JobScripts.Deregister.arguments {
+                switch $0 {
+                case .worker: RedisArgument(name)
+                case .instance: RedisArgument(instanceID)
+                }
+            }
+            try await partition.run(JobScripts.deregister, arguments + queueArguments(queues))
         } catch {
             emit(.troubled(error))
         }

@@ -11,13 +11,19 @@ extension Worker {
         let runtime = client.runtime
         let digits = runtime.randomHex(bytes: 12)
         let (order, slots) = state.withLock { ($0.rotation.next(runtime), $0.machine.slots) }
-        let arguments =
-            [
-                partition.prefix, RedisArgument(name), RedisArgument(configuration.lease.milliseconds),
-                RedisArgument(WorkerConfiguration.margin), RedisArgument(count), RedisArgument(digits),
-                RedisArgument(Execution.Terms.usualTimeout), RedisArgument(Execution.Terms.usualKeep),
-                delay == .zero ? "" : RedisArgument(slots),
-            ] + queueArguments(followUpQueues + addingSubqueues(to: order))
+        let terms = JobScripts.Take.arguments {
+            switch $0 {
+            case .worker: RedisArgument(name)
+            case .lease: RedisArgument(configuration.lease.milliseconds)
+            case .margin: RedisArgument(WorkerConfiguration.margin)
+            case .most: RedisArgument(count)
+            case .digits: RedisArgument(digits)
+            case .usualTimeout: RedisArgument(Execution.Terms.usualTimeout)
+            case .usualKeep: RedisArgument(Execution.Terms.usualKeep)
+            case .slots: delay == .zero ? "" : RedisArgument(slots)
+            }
+        }
+        let arguments = [partition.prefix] + terms + queueArguments(followUpQueues + addingSubqueues(to: order))
         let now = runtime.now
         // A second more, because the server's timer can be late.
         let latest = delay == .zero ? now : now.advanced(by: delay + .seconds(1))

@@ -24,7 +24,7 @@ extension Worker {
     private func wait(
         at queues: [QueueName], in partition: WorkerPartition, _ wasEmpty: WakeUp, on connection: BlockingConnection
     ) async throws(RedisError) {
-        let bells: [RedisArgument] = queues.map { RedisArgument("\(partition.keys.prefix):hf:bell:\($0)") }
+        let bells: [RedisArgument] = queues.map { RedisArgument(partition.keys.key(.bell, $0.text)) }
         if try await connection.send(.blpop(bells, timeout: Self.maximumBlocking).splitTolerant).isNull { return }
         wasEmpty.reset()
         let hasFreeSlot: Bool = state.withLock { $0.machine.hasFreeSlot }

@@ -47,7 +47,13 @@ public struct WorkerConfiguration: Sendable, Hashable {
     static let maintainedQueues = 100
     /// How many unique keys, groups, and members of each group one sweep looks at: a few hundred quick commands. A pass
     /// repeats the sweep at most ``maximumSweeps`` times: 2000 keys and 400 groups.
-    static let sweepSample = [100, 20, 10]
+    static func sweepSample(of kind: JobScripts.Sweep) -> Int {
+        switch kind {
+        case .uniqueKeys: 100
+        case .groups: 20
+        case .members: 10
+        }
+    }
     static let maximumSweeps = 20
     /// How many leases are renewed in one call.
     static let renewalBatch = 200

@@ -19,9 +19,9 @@ struct AcquisitionMachine: RoundMachine {
     mutating func receive(_ reply: NodeReply, phase: Int, from node: Int) -> RoundAction<Verdict> {
         let answer: Acquisition.Answer
         switch reply {
-        case .answer(1, let token) where phase == 0: answer = .granted(FencingToken(rawValue: token))
-        case .answer(1, _): answer = .confirmed
-        case .answer(0, _) where phase == 1: answer = .refused(.lostHold)
+        case .answer(.done, let token) where phase == 0: answer = .granted(FencingToken(rawValue: token))
+        case .answer(.done, _): answer = .confirmed
+        case .answer(.refused, _) where phase == 1: answer = .refused(.lostHold)
         default: answer = .refused(reply.refusal)
         }
         let action = acquisition.receive(answer, from: node)

@@ -106,12 +106,16 @@ private struct Initializer {
     private func prepare(
         _ client: RedisClient, _ info: ServerInfo, _ cluster: ClusterDescriptor, _ index: Int
     ) async throws(LockError) {
-        let reply = try await ask(
-            client, LockScripts.prepare,
-            [
-                RedisArgument(info.runID), RedisArgument(cluster.id), RedisArgument(cluster.nodes),
-                RedisArgument(index), RedisArgument(cluster.maximumTTL.milliseconds),
-            ])
+        let arguments = LockScripts.Prepare.arguments {
+            switch $0 {
+            case .run: RedisArgument(info.runID)
+            case .cluster: RedisArgument(cluster.id)
+            case .nodes: RedisArgument(cluster.nodes)
+            case .index: RedisArgument(index)
+            case .maximumTTL: RedisArgument(cluster.maximumTTL.milliseconds)
+            }
+        }
+        let reply = try await ask(client, LockScripts.prepare, arguments)
         guard reply == 1 else {
             throw .invalid("\(client.server) was prepared before a restart: remove its key \(keys.prefix)node first")
         }

@@ -5,6 +5,8 @@ import HoldfastRuntime
 extension LockScripts {
     static let admission = [prepare, notice, distrust, admit]
 
+    enum Prepare: String, ScriptParameter { case run, cluster, nodes, index, maximumTTL }
+
     /// The first phase of initialising a blank cluster: writes the descriptor, without the right to vote.
     ///
     /// KEYS: node.
@@ -12,15 +14,18 @@ extension LockScripts {
     /// Returns: 1 written, or written before by this cluster's init in this incarnation; 0 the node has a record.
     /// Atomic: two initialisers cannot both find the node blank.
     static let prepare = RedisScript(
-        name: "prepare",
+        name: "prepare", names: names(with: Prepare.self) + keysOfNode,
         """
-        local node = redis.call('HMGET', KEYS[1], 'cluster', 'vote', 'prepared', 'index')
-        if node[1] then
-            if node[1] == ARGV[2] and not node[2] and node[3] == ARGV[1] and node[4] == ARGV[4] then return 1 end
+        local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.vote, $
+          $nodeField.prepared, $nodeField.index))
+        if $node.cluster then
+            if $node.cluster == $arg.cluster and not $node.vote and $node.prepared == $arg.run $
+              and $node.index == $arg.index then return 1 end
             return 0
         end
-        redis.call('HSET', KEYS[1], 'cluster', ARGV[2], 'nodes', ARGV[3], 'index', ARGV[4],
-            'maximum_ttl', ARGV[5], 'prepared', ARGV[1])
+        redis.call('HSET', $key.node, $nodeField.cluster, $arg.cluster, $nodeField.nodes, $arg.nodes, $
+          $nodeField.index, $arg.index,
+            $nodeField.maximumTTL, $arg.maximumTTL, $nodeField.prepared, $arg.run)
         return 1
         """)
 
@@ -33,16 +38,19 @@ extension LockScripts {
     /// Returns: 1 noted, or noted before in this incarnation; 0 the node is not blank.
     /// Atomic: incarnation and uptime are those of the server that keeps the note.
     static let notice = RedisScript(
-        name: "notice",
+        name: "notice", names: names + keysOfNode,
         """
-        local node = redis.call('HMGET', KEYS[1], 'cluster', 'blank_run')
-        if node[1] then return 0 end
+        local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.blankRun))
+        if $node.cluster then return 0 end
         local server = redis.call('INFO', 'server')
         local run = string.match(server, 'run_id:(%x+)')
-        if node[2] == run then return 1 end
-        redis.call('HSET', KEYS[1], 'blank_run', run, 'blank_since', string.match(server, 'uptime_in_seconds:(%d+)'))
+        if $node.blankRun == run then return 1 end
+        redis.call('HSET', $key.node, $nodeField.blankRun, run, $nodeField.blankSince, string.match(server, $
+          'uptime_in_seconds:(%d+)'))
         return 1
         """)
+
+    enum Distrust: String, ScriptParameter { case run }
 
     /// Takes the vote from an incarnation that has evicted keys. It may have forgotten leases and counters, and is
     /// admitted again like a node that forgot. If its memory was never full, nothing changes.
@@ -52,16 +60,20 @@ extension LockScripts {
     /// Returns: 1 it no longer votes; 0 it has evicted nothing, is another incarnation, or did not vote.
     /// Atomic: no client can admit it between the check and the note.
     static let distrust = RedisScript(
-        name: "distrust",
+        name: "distrust", names: names(with: Distrust.self) + keysOfNode,
         """
-        local vote = redis.call('HGET', KEYS[1], 'vote')
-        if not vote or string.sub(vote, 48) ~= ARGV[1] then return 0 end
+        local vote = redis.call('HGET', $key.node, $nodeField.vote)
+        if not vote or $vote.voter ~= $arg.run then return 0 end
         if string.match(redis.call('INFO', 'stats'), 'evicted_keys:(%d+)') == '0' then return 0 end
-        redis.call('HDEL', KEYS[1], 'durable')
-        redis.call('HSET', KEYS[1], 'vote', string.sub(vote, 1, 47), 'blank_run', ARGV[1],
-            'blank_since', string.match(redis.call('INFO', 'server'), 'uptime_in_seconds:(%d+)'))
+        redis.call('HDEL', $key.node, $nodeField.durable)
+        redis.call('HSET', $key.node, $nodeField.vote, $vote.withoutVoter, $nodeField.blankRun, $arg.run,
+            $nodeField.blankSince, string.match(redis.call('INFO', 'server'), 'uptime_in_seconds:(%d+)'))
         return 1
         """)
+
+    enum Admit: String, ScriptParameter {
+        case run, cluster, nodes, index, maximumTTL, floor, isDurable, blankSince, server, formerRun
+    }
 
     /// Lets an incarnation vote. It will never issue a token at or below the floor.
     ///
@@ -75,24 +87,27 @@ extension LockScripts {
     /// verdict about one incarnation never admits another one. The vote is written as the first field, because the
     /// other scripts find it faster there. Fields that only a blank or a prepared node needs are removed.
     static let admit = RedisScript(
-        name: "admit", needsRunID: true,
+        name: "admit", needsRunID: true, names: names(with: Admit.self) + keysOfNode,
         """
-        local node = redis.call('HMGET', KEYS[1], 'cluster', 'nodes', 'index', 'vote', 'blank_since')
-        if string.match(redis.call('INFO', 'server'), 'run_id:(%x+)') ~= ARGV[1] then return 0 end
-        if not node[1] and node[5] ~= ARGV[8] then return 0 end
-        if node[4] and (node[5] or '') ~= ARGV[8] then return 0 end
-        if node[1] and (node[1] ~= ARGV[2] or node[2] ~= ARGV[3] or node[3] ~= ARGV[4]) then return 0 end
-        local vote = node[4] or string.format('%016.0f %016.0f %012.0f ', 0, 0, 0)
+        local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.nodes, $
+          $nodeField.index, $nodeField.vote, $nodeField.blankSince))
+        if string.match(redis.call('INFO', 'server'), 'run_id:(%x+)') ~= $arg.run then return 0 end
+        if not $node.cluster and $node.blankSince ~= $arg.blankSince then return 0 end
+        if $node.vote and ($node.blankSince or '') ~= $arg.blankSince then return 0 end
+        if $node.cluster and ($node.cluster ~= $arg.cluster or $node.nodes ~= $arg.nodes $
+          or $node.index ~= $arg.index) then return 0 end
+        local vote = $node.vote or $vote.format(0, 0, 0)
         local floor, high, maximum
         \(readVote)
-        floor = math.max(floor, tonumber(ARGV[6]))
+        floor = math.max(floor, tonumber($arg.floor))
         high = math.max(high, floor)
-        redis.call('DEL', KEYS[1])
-        redis.call('HSET', KEYS[1],
-            'vote', string.format('%016.0f %016.0f %012.0f ', floor, high, tonumber(ARGV[5])) .. ARGV[1],
-            'cluster', ARGV[2], 'nodes', ARGV[3], 'index', ARGV[4], 'maximum_ttl', ARGV[5], 'durable', ARGV[7],
-            'server', ARGV[9])
-        \(keepEpoch(of: "ARGV[10]", for: "ARGV[1]"))
+        redis.call('DEL', $key.node)
+        redis.call('HSET', $key.node,
+            $nodeField.vote, $vote.format(floor, high, tonumber($arg.maximumTTL)) .. $arg.run,
+            $nodeField.cluster, $arg.cluster, $nodeField.nodes, $arg.nodes, $nodeField.index, $arg.index, $
+              $nodeField.maximumTTL, $arg.maximumTTL, $nodeField.durable, $arg.isDurable,
+            $nodeField.server, $arg.server)
+        \(keepEpoch(of: "$arg.formerRun", for: "$arg.run", in: names(with: Admit.self)))
         return 1
         """)
 
@@ -101,11 +116,19 @@ extension LockScripts {
         _ node: AdmissionRule.Node, _ cluster: ClusterDescriptor, floor: Int64
     ) -> [RedisArgument] {
         let forgotSince = node.record.lapse.map { "\($0.since.components.seconds)" } ?? ""
-        return [
-            RedisArgument(node.runID), RedisArgument(cluster.id), RedisArgument(cluster.nodes),
-            RedisArgument(node.index), RedisArgument(cluster.maximumTTL.milliseconds), RedisArgument(floor),
-            node.syncsEveryWrite ? 1 : 0, RedisArgument(forgotSince), RedisArgument(node.ownName),
-            RedisArgument(AdmissionRule.isWhole(node) ? node.record.admitted ?? "" : ""),
-        ]
+        return Admit.arguments {
+            switch $0 {
+            case .run: RedisArgument(node.runID)
+            case .cluster: RedisArgument(cluster.id)
+            case .nodes: RedisArgument(cluster.nodes)
+            case .index: RedisArgument(node.index)
+            case .maximumTTL: RedisArgument(cluster.maximumTTL.milliseconds)
+            case .floor: RedisArgument(floor)
+            case .isDurable: node.syncsEveryWrite ? 1 : 0
+            case .blankSince: RedisArgument(forgotSince)
+            case .server: RedisArgument(node.ownName)
+            case .formerRun: RedisArgument(AdmissionRule.isWhole(node) ? node.record.admitted ?? "" : "")
+            }
+        }
     }
 }

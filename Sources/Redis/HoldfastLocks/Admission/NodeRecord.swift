@@ -2,9 +2,8 @@ import HoldfastRedis
 
 /// The record that a node stores about itself; see ``LockKeys/node``.
 struct NodeRecord: Sendable {
-    private static let fields: [RedisArgument] = [
-        "cluster", "nodes", "index", "maximum_ttl", "vote", "prepared", "durable", "blank_run", "blank_since",
-        "server",
+    private static let fields: [NodeField] = [
+        .cluster, .nodes, .index, .maximumTTL, .vote, .prepared, .durable, .blankRun, .blankSince, .server,
     ]
 
     var descriptor: ClusterDescriptor?
@@ -29,31 +28,36 @@ struct NodeRecord: Sendable {
     var lapse: (runID: String, since: Duration)?
 
     /// The command that reads a node's record.
-    static func query(_ keys: LockKeys) -> RedisCommand { RedisCommand("HMGET", arguments: [keys.node] + fields) }
+    static func query(_ keys: LockKeys) -> RedisCommand {
+        RedisCommand("HMGET", arguments: [keys.node] + fields.map { RedisArgument($0.rawValue) })
+    }
 
     /// Reads the reply to ``query(_:)``; nil if it has another shape.
     init?(_ reply: RedisReply) {
-        guard let values = reply.array, values.count == Self.fields.count else { return nil }
-        if let cluster = values[0].text, let nodes = values[1].integer, let maximum = values[3].integer {
+        guard let replies = reply.array, replies.count == Self.fields.count else { return nil }
+        let values = Dictionary(uniqueKeysWithValues: zip(Self.fields, replies))
+        if let cluster = values[.cluster]?.text, let nodes = values[.nodes]?.integer,
+            let maximum = values[.maximumTTL]?.integer
+        {
             descriptor = ClusterDescriptor(
                 id: cluster, nodes: Int(clamping: nodes), maximumTTL: .milliseconds(maximum))
         }
-        index = values[2].integer.map { Int(clamping: $0) }
-        prepared = values[5].text
-        durable = values[6].integer == 1
-        if let runID = values[7].text, let since = values[8].integer { lapse = (runID, .seconds(since)) }
-        server = values[9].text
-        isDamaged = descriptor == nil && !values[0].isNull
-        guard let vote = values[4].text else { return }
-        // The parts have fixed places, because the scripts rely on them: see LockScripts.checkVote.
-        let parts = vote.split(separator: " ", omittingEmptySubsequences: false)
-        guard parts.count == 4, parts.map(\.count).prefix(3) == [16, 16, 12], let floor = Int64(parts[0]),
-            let high = Int64(parts[1]), Int64(parts[2]) != nil
-        else {
+        index = values[.index]?.integer.map { Int(clamping: $0) }
+        prepared = values[.prepared]?.text
+        durable = values[.durable]?.integer == 1
+        if let runID = values[.blankRun]?.text, let since = values[.blankSince]?.integer {
+            lapse = (runID, .seconds(since))
+        }
+        server = values[.server]?.text
+        isDamaged = descriptor == nil && values[.cluster]?.isNull == false
+        guard let text = values[.vote]?.text else { return }
+        guard let vote = Vote(text) else {
             isDamaged = true
             return
         }
-        (self.floor, self.high, admitted) = (floor, high, String(parts[3]))
+        floor = vote.floor
+        high = vote.high
+        admitted = vote.voter
     }
 
     init() {}

@@ -119,12 +119,16 @@ private struct CounterSweeper: Sendable {
     private func takeStep(
         _ client: RedisClient, _ runID: String, from cursor: String, _ node: inout CounterSweep.Node
     ) async throws(RedisError) -> String {
-        let reply = try await client.run(
-            LockScripts.sift, keys: [],
-            arguments: [
-                RedisArgument(cursor), RedisArgument(LockKeys.pattern(keys.counterPrefix)), RedisArgument(Self.step),
-                RedisArgument(seconds), dryRun ? 0 : 1,
-            ], idempotent: true)
+        let arguments = LockScripts.Sift.arguments {
+            switch $0 {
+            case .cursor: RedisArgument(cursor)
+            case .pattern: RedisArgument(LockKeys.pattern(keys.counterPrefix))
+            case .count: RedisArgument(Self.step)
+            case .idleSeconds: RedisArgument(seconds)
+            case .rewrites: dryRun ? 0 : 1
+            }
+        }
+        let reply = try await client.run(LockScripts.sift, keys: [], arguments: arguments, idempotent: true)
         guard let fields = reply.array, fields.count == 5, let next = fields[0].text, let seen = fields[1].integer,
             let used = fields[2].integer, let unwatched = fields[3].integer, let idle = fields[4].array
         else { throw unexpected(client) }
@@ -141,10 +145,10 @@ private struct CounterSweeper: Sendable {
         for outcome in try await client.pipeline(calls) {
             switch outcome {
             case .success(let reply):
-                switch reply.array?.first?.integer {
-                case 1: node.forgotten += 1
-                case 0: node.held += 1
-                case -1: throw notAdmitted(client)
+                switch reply.array?.first?.integer.flatMap(LockReply.init) {
+                case .done: node.forgotten += 1
+                case .refused: node.held += 1
+                case .mayNotVote: throw notAdmitted(client)
                 default: throw unexpected(client)
                 }
             // A damaged counter is reported, and the others are still deleted.

@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension LockScripts {
+    enum Level: String, ScriptParameter { case level }
+
     /// Deletes the counter of a lock that is free, and keeps its number as the node's floor.
     ///
     /// KEYS: L, C, node.
@@ -10,14 +12,14 @@ extension LockScripts {
     /// above its old number. The node must vote, because an admission could otherwise set a floor without regard to
     /// this counter.
     static let forget = RedisScript(
-        name: "forget",
+        name: "forget", names: names(with: Level.self) + keysOfLock,
         """
         \(checkVote)
-        if redis.call('EXISTS', KEYS[1]) == 1 then return {0, 0} end
-        local raised = math.max(floor, tonumber(redis.call('GET', KEYS[2]) or 0), tonumber(ARGV[1]))
+        if redis.call('EXISTS', $key.lock) == 1 then return {$reply.refused, 0} end
+        local raised = math.max(floor, tonumber(redis.call('GET', $key.counter) or 0), tonumber($arg.level))
         \(raiseFloor)
-        redis.call('DEL', KEYS[2])
-        return {1, raised}
+        redis.call('DEL', $key.counter)
+        return {$reply.done, raised}
         """)
 
     /// Raises a node's floor. Nodes with equal floors grant the same first number for a new name, which then needs no
@@ -28,13 +30,15 @@ extension LockScripts {
     /// Returns: {1, floor}, never lower than before; {-1, 0} this incarnation may not vote.
     /// Atomic: of two calls at once the higher level remains, and the high-water mark is never below the floor.
     static let level = RedisScript(
-        name: "level",
+        name: "level", names: names(with: Level.self),
         """
         \(checkVote)
-        local raised = math.max(floor, tonumber(ARGV[1]))
+        local raised = math.max(floor, tonumber($arg.level))
         \(raiseFloor)
-        return {1, raised}
+        return {$reply.done, raised}
         """)
+
+    enum Sift: String, ScriptParameter { case cursor, pattern, count, idleSeconds, rewrites }
 
     /// Finds idle counters, one step at a time.
     ///
@@ -50,17 +54,17 @@ extension LockScripts {
     /// Atomic: reading and rewriting a counter are one step, so no grant in between is overwritten. IDLETIME needs a
     /// maxmemory policy that is not LFU; a lock node has noeviction.
     static let sift = RedisScript(
-        name: "sift",
+        name: "sift", names: names(with: Sift.self) + scanStep,
         """
-        local step = redis.call('SCAN', ARGV[1], 'MATCH', ARGV[2], 'COUNT', ARGV[3])
+        local step = redis.call('SCAN', $arg.cursor, 'MATCH', $arg.pattern, 'COUNT', $arg.count)
         local seen, used, unwatched, idle = 0, 0, 0, {}
-        local limit = tonumber(ARGV[4])
-        for _, key in ipairs(step[2]) do
+        local limit = tonumber($arg.idleSeconds)
+        for _, key in ipairs($step.keys) do
             if redis.call('TYPE', key).ok == 'string' then
                 seen = seen + 1
                 if limit > 0 and redis.call('OBJECT', 'REFCOUNT', key) ~= 1 then
                     unwatched = unwatched + 1
-                    if ARGV[5] == '1' then redis.call('SETRANGE', key, 0, redis.call('GET', key)) end
+                    if $arg.rewrites == '1' then redis.call('SETRANGE', key, 0, redis.call('GET', key)) end
                 elseif redis.call('OBJECT', 'IDLETIME', key) < limit then
                     used = used + 1
                 else
@@ -68,6 +72,6 @@ extension LockScripts {
                 end
             end
         end
-        return {step[1], seen, used, unwatched, idle}
+        return {$step.cursor, seen, used, unwatched, idle}
         """)
 }

@@ -1,6 +1,8 @@
 import HoldfastRedis
 
 extension LockScripts {
+    enum Permissions: String, ScriptParameter { case channel }
+
     /// Finds the commands of the lock scripts that this user may not call.
     ///
     /// KEYS: L, C, node.
@@ -8,22 +10,24 @@ extension LockScripts {
     /// Returns: the names of the forbidden commands, '?' where the server (before 7.0) cannot tell.
     /// Atomic: it changes nothing.
     static let permissions = RedisScript(
-        name: "permissions",
+        name: "permissions", names: names(with: Permissions.self) + keysOfLock,
         """
         if not redis.acl_check_cmd then return {'?'} end
         local denied = {}
         local function try(name, ...)
             if not redis.acl_check_cmd(name, ...) then denied[#denied + 1] = name end
         end
-        try('GET', KEYS[1]) try('PTTL', KEYS[1]) try('PEXPIRE', KEYS[1], '1') try('SET', KEYS[1], 'v', 'PX', '1')
-        try('DEL', KEYS[1]) try('TYPE', KEYS[1]) try('EXISTS', KEYS[1]) try('PEXPIREAT', KEYS[1], '1')
-        try('ZADD', KEYS[1], '1', 'v') try('ZSCORE', KEYS[1], 'v') try('ZREM', KEYS[1], 'v') try('ZCARD', KEYS[1])
-        try('ZRANGE', KEYS[1], '0', '0') try('ZRANGEBYSCORE', KEYS[1], '0', '1')
-        try('ZREMRANGEBYSCORE', KEYS[1], '0', '1') try('TIME')
-        try('RPUSH', KEYS[1], 'v') try('LRANGE', KEYS[1], '0', '0') try('LINDEX', KEYS[1], '0')
-        try('GET', KEYS[2]) try('SET', KEYS[2], '1') try('INCRBY', KEYS[2], '2') try('DEL', KEYS[2])
-        try('HGET', KEYS[3], 'f') try('HMGET', KEYS[3], 'f') try('HSET', KEYS[3], 'f', 'v') try('DEL', KEYS[3])
-        try('PUBLISH', ARGV[1], '') try('INFO', 'server')
+        try('GET', $key.lock) try('PTTL', $key.lock) try('PEXPIRE', $key.lock, '1') try('SET', $key.lock, 'v', 'PX', $
+          '1')
+        try('DEL', $key.lock) try('TYPE', $key.lock) try('EXISTS', $key.lock) try('PEXPIREAT', $key.lock, '1')
+        try('ZADD', $key.lock, '1', 'v') try('ZSCORE', $key.lock, 'v') try('ZREM', $key.lock, 'v') try('ZCARD', $
+          $key.lock)
+        try('ZRANGE', $key.lock, '0', '0') try('ZRANGEBYSCORE', $key.lock, '0', '1')
+        try('ZREMRANGEBYSCORE', $key.lock, '0', '1') try('TIME')
+        try('RPUSH', $key.lock, 'v') try('LRANGE', $key.lock, '0', '0') try('LINDEX', $key.lock, '0')
+        try('GET', $key.counter) try('SET', $key.counter, '1') try('INCRBY', $key.counter, '2') try('DEL', $key.counter)
+        try('HGET', $key.node, 'f') try('HMGET', $key.node, 'f') try('HSET', $key.node, 'f', 'v') try('DEL', $key.node)
+        try('PUBLISH', $arg.channel, '') try('INFO', 'server')
         return denied
         """)
 
@@ -35,6 +39,8 @@ extension LockScripts {
     /// Atomic: it changes nothing, because of XX.
     static let trialWrite = RedisScript(name: "trialWrite", "return redis.call('SET', KEYS[1], 'v', 'XX', 'PX', 1)")
 
+    enum Census: String, ScriptParameter { case cursor, pattern, count, ownerPrefix, counterPrefix }
+
     /// Counts the keys with the cluster's prefix, one step at a time, and finds keys that Holdfast has not written.
     ///
     /// KEYS: none; those that SCAN finds.
@@ -43,14 +49,14 @@ extension LockScripts {
     /// is wrong with it}}.
     /// Atomic: it changes nothing, not even the time of a key's last use, because it reads no values.
     static let census = RedisScript(
-        name: "census",
+        name: "census", names: names(with: Census.self) + scanStep,
         """
-        local step = redis.call('SCAN', ARGV[1], 'MATCH', ARGV[2], 'COUNT', ARGV[3])
+        local step = redis.call('SCAN', $arg.cursor, 'MATCH', $arg.pattern, 'COUNT', $arg.count)
         local locks, counters, odd = 0, 0, {}
-        for _, key in ipairs(step[2]) do
-            local isLock = string.sub(key, 1, #ARGV[4]) == ARGV[4]
+        for _, key in ipairs($step.keys) do
+            local isLock = string.sub(key, 1, #$arg.ownerPrefix) == $arg.ownerPrefix
             local isLine = isLock and string.find(key, '\\t', 1, true)
-            if isLock and not isLine or string.sub(key, 1, #ARGV[5]) == ARGV[5] then
+            if isLock and not isLine or string.sub(key, 1, #$arg.counterPrefix) == $arg.counterPrefix then
                 local kind, fault = redis.call('TYPE', key).ok, nil
                 if isLock then locks = locks + 1 else counters = counters + 1 end
                 -- Readers of a shared lock are a sorted set.
@@ -67,6 +73,6 @@ extension LockScripts {
                 end
             end
         end
-        return {step[1], locks, counters, odd}
+        return {$step.cursor, locks, counters, odd}
         """)
 }

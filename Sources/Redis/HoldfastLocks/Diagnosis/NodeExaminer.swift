@@ -156,12 +156,16 @@ struct NodeExaminer: Sendable {
         repeat {
             let reply: RedisReply
             do throws(RedisError) {
-                reply = try await client.run(
-                    LockScripts.census, keys: [],
-                    arguments: [
-                        RedisArgument(cursor), RedisArgument(LockKeys.pattern(keys.prefix)), RedisArgument(Self.step),
-                        RedisArgument(keys.ownerPrefix), RedisArgument(keys.counterPrefix),
-                    ], idempotent: true)
+                let arguments = LockScripts.Census.arguments {
+                    switch $0 {
+                    case .cursor: RedisArgument(cursor)
+                    case .pattern: RedisArgument(LockKeys.pattern(keys.prefix))
+                    case .count: RedisArgument(Self.step)
+                    case .ownerPrefix: RedisArgument(keys.ownerPrefix)
+                    case .counterPrefix: RedisArgument(keys.counterPrefix)
+                    }
+                }
+                reply = try await client.run(LockScripts.census, keys: [], arguments: arguments, idempotent: true)
             } catch  where error.code == .server {
                 facts.censusFailure = error
                 return

@@ -17,7 +17,7 @@ final class LeaseExtension: ReplyReceiver {
     }
 
     func receive(_ reply: NodeReply, phase: Int, from node: Int) {
-        guard case .answer(1, _) = reply, missing.subtract(1, ordering: .relaxed).newValue == 0 else { return }
+        guard case .answer(.done, _) = reply, missing.subtract(1, ordering: .relaxed).newValue == 0 else { return }
         lease.extendProvisional(to: validity)
     }
 

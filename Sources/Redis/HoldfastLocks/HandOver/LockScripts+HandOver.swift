@@ -3,6 +3,8 @@ import HoldfastRedis
 /// The steps of a node for a ``StandingRequest``. The node keeps the request under the ticket's text without its first
 /// letter, which begins with the cluster's prefix. Like the ticket, it is left out of the append-only file.
 extension LockScripts {
+    enum Withdraw: String, ScriptParameter { case owner, channel, ticket }
+
     /// Takes a standing request back, and frees the lock if the node has granted the request.
     ///
     /// KEYS: L.
@@ -10,58 +12,60 @@ extension LockScripts {
     /// Returns: how many locks were freed.
     /// Atomic: afterwards the node neither holds the lock for this owner nor grants it.
     static let withdraw: RedisScript = RedisScript(
-        name: "withdraw",
+        name: "withdraw", names: names(with: Withdraw.self) + keysOfLock,
         """
-        local lock = KEYS[1]
+        local lock = $key.lock
         redis.set_repl(redis.REPL_NONE)
-        if redis.call('LINDEX', \(standingKey("ARGV[3]")), 0) == ARGV[1] then
-            redis.call('DEL', \(standingKey("ARGV[3]")))
+        if redis.call('LINDEX', $key.standing($arg.ticket), $($#request.owner - 1)) == $arg.owner then
+            redis.call('DEL', $key.standing($arg.ticket))
         end
         redis.set_repl(redis.REPL_ALL)
-        if redis.pcall('GET', lock) ~= ARGV[1] then return 0 end
+        if redis.pcall('GET', lock) ~= $arg.owner then return 0 end
         redis.call('DEL', lock)
-        \(announce(on: "ARGV[2]"))
+        \(announce(on: "$arg.channel", in: names(with: Withdraw.self)))
         return 1
         """)
 
-    /// Lua: the key of the standing request of a ticket, an expression.
-    static func standingKey(_ ticket: String) -> String { "string.sub(\(ticket), 2)" }
+    enum Standing: String, ScriptParameter { case owner, counter, ttl }
 
-    /// Lua, a part of ``queue``: stores the standing request in ARGV[6] to ARGV[8], if there is one.
-    static let storeStandingRequest: String = """
-        if ARGV[9] then
-            redis.call('DEL', \(standingKey("own")))
-            redis.call('RPUSH', \(standingKey("own")), ARGV[6], ARGV[7], ARGV[8], KEYS[#KEYS], ARGV[9])
-            redis.call('PEXPIRE', \(standingKey("own")), ARGV[8])
+    /// Lua, a part of ``queue``: stores a ``StandingRecord``, if there are arguments for it. The run id follows them.
+    static let storeStandingRequest: LuaFragment = LuaFragment(
+        needs: "own", names: names + Standing.names("standing", from: Queue.allCases.count + 1),
+        """
+        if ARGV[$#standing.rest] then
+            redis.call('DEL', $key.standing(own))
+            redis.call('RPUSH', $key.standing(own), $standing.owner, $standing.counter, $standing.ttl, $nodeKey, $
+              ARGV[$#standing.rest])
+            redis.call('PEXPIRE', $key.standing(own), $standing.ttl)
         end
-        """
+        """)
 
-    /// Lua: reads the standing `request` of `ticket` and the ms `left` of it, and begins a condition. A request that
-    /// has used up half of its time is left alone.
-    static let ifStandingRequest: String = """
-        local left = redis.call('PTTL', \(standingKey("ticket")))
-        local request = left > 0 and redis.call('LRANGE', \(standingKey("ticket")), '0', '-1')
-        if request and left * 2 > request[3] + 0
+    /// Lua: reads the standing `request` of `ticket`, and the ms `left` of it.
+    static let readStandingRequest: LuaFragment = LuaFragment(
+        needs: "ticket", defines: "left request", names: names,
         """
-
-    /// Lua: the ``NodeGrant`` of `token` for the standing `request` of `ticket`, an expression.
-    static let grantMessage: String = "string.format('%s\\n%s\\n%d\\n%s', ticket, request[1], token, request[5])"
+        local left = redis.call('PTTL', $key.standing(ticket))
+        local request = left > 0 and redis.call('LRANGE', $key.standing(ticket), '0', '-1')
+        """)
 
     /// Lua: grants `lock` to the standing request of `ticket`, and adds the ``NodeGrant`` to `message`.
     ///
     /// This is the step of ``grant`` with the request's keys and arguments. The lease ends when the request would have
     /// ended.
-    static let handOver: String = """
-        \(ifStandingRequest) then
+    static let handOver: LuaFragment = LuaFragment(
+        needs: "lock message ticket", names: names,
+        """
+        \(readStandingRequest)
+        if $request.isFresh then
             local isDone, token = pcall(function(KEYS, ARGV)
                 \(checkVote)
                 local key, argument, names, mayHaveLine, semaphore = 0, 0, 1, false, nil
                 \(grantStep)
-            end, {lock, request[2], request[4]}, {request[1], string.format('%d', left), request[5]})
+            end, {lock, $request.counter, $request.node}, {$request.owner, string.format('%d', left), $request.run})
             if isDone and type(token) == 'number' then
-                redis.call('DEL', \(standingKey("ticket")))
-                message = \(grantMessage)
+                redis.call('DEL', $key.standing(ticket))
+                message = $grantMessage
             end
         end
-        """
+        """)
 }

@@ -18,20 +18,23 @@ extension LockScripts {
     /// Returns: as ``keep``.
     /// Atomic: nobody else can have got the reserved token from this node.
     static let reserve: RedisScript = RedisScript(
-        name: "reserve",
+        name: "reserve", names: names(with: Extend.self) + keysOfLock,
         """
         \(checkVote)
         \(checkHolder)
         \(renewFirstLock)
-        local token = ARGV[2] + 2
-        if token >= 9007199254740991 then return 0 end
-        local text, reservation = string.format('%.0f', token), \(reservationKey("KEYS[1]"))
-        redis.call('SET', KEYS[2], text)
+        local token = $arg.token + 2
+        if token >= $tokenLimit then return 0 end
+        local text, reservation = string.format('%.0f', token), $key.reservation($key.lock)
+        redis.call('SET', $key.counter, text)
         \(raiseHigh)
-        redis.call('HSET', reservation, 'owner', ARGV[1], 'token', text, 'run', ARGV[#ARGV])
-        redis.call('PEXPIRE', reservation, ARGV[3])
+        redis.call('HSET', reservation, $reservationField.owner, $arg.owner, $reservationField.token, text, $
+          $reservationField.run, $runID)
+        redis.call('PEXPIRE', reservation, $arg.ttl)
         return 0
         """)
+
+    enum ReleaseReserved: String, ScriptParameter { case owner, channel, longest }
 
     /// Like ``release``, for one lock whose holder may have reserved the next token. A standing request gets that
     /// token. A node that has restarted since may have handed the lock over already, so it keeps the lock until every
@@ -42,49 +45,51 @@ extension LockScripts {
     /// Returns: how many locks the owner had.
     /// Atomic: the reserved token is handed out once.
     static let releaseReserved: RedisScript = RedisScript(
-        name: "release.reserved",
+        name: "release.reserved", names: names(with: ReleaseReserved.self) + keysOfLock,
         """
-        local lock, longest = KEYS[1], ARGV[3] + 0
-        if redis.pcall('GET', lock) ~= ARGV[1] then return 0 end
-        local reservation = redis.pcall('HMGET', \(reservationKey("lock")), 'owner', 'token', 'run')
+        local lock, longest = $key.lock, $arg.longest + 0
+        if redis.pcall('GET', lock) ~= $arg.owner then return 0 end
+        local reservation = redis.pcall('HMGET', $key.reservation(lock), $list(reservation: $reservationField.owner, $
+          $reservationField.token, $reservationField.run))
         local function handOver()
             \(checkVote)
-            local ticket, token = redis.call('ZRANGE', lock .. \(lineSuffix), '0', '0')[1], reservation[2] + 0
+            local ticket, token = redis.call('ZRANGE', $key.line(lock), '0', '0')[1], $reservation.token + 0
             if not ticket or token <= floor then return end
-            \(ifStandingRequest) and request[5] == ARGV[#ARGV] then
+            \(readStandingRequest)
+        if $request.isFresh and $request.run == $runID then
                 -- The disk must have this, because versions outlive a restart.
-                \(dropVersion(of: "lock", for: "request[1]"))
+                $dropVersion(lock, $request.owner)
                 if left <= longest and left <= redis.call('PTTL', lock) then redis.set_repl(redis.REPL_NONE) end
                 -- A node without memory allows the SET only after another write.
-                redis.call('DEL', \(standingKey("ticket")), \(reservationKey("lock")))
-                redis.call('SET', lock, request[1], 'PX', string.format('%d', left))
-                redis.pcall('PUBLISH', \(turnChannel), \(grantMessage))
-                redis.pcall('PUBLISH', ARGV[2], 'line')
+                redis.call('DEL', $key.standing(ticket), $key.reservation(lock))
+                redis.call('SET', lock, $request.owner, 'PX', string.format('%d', left))
+                redis.pcall('PUBLISH', $turnChannel(ticket), $grantMessage)
+                redis.pcall('PUBLISH', $arg.channel, 'line')
                 return true
             end
         end
-        if reservation[1] == ARGV[1] then
-            if reservation[3] ~= ARGV[#ARGV] then
-                if redis.call('PTTL', lock) > longest then redis.call('PEXPIRE', lock, ARGV[3]) end
+        if $reservation.owner == $arg.owner then
+            if $reservation.run ~= $runID then
+                if redis.call('PTTL', lock) > longest then redis.call('PEXPIRE', lock, $arg.longest) end
                 return 1
             end
             if select(2, pcall(handOver)) == true then return 1 end
             redis.set_repl(redis.REPL_ALL)
         end
-        redis.call('DEL', lock, \(reservationKey("lock")))
-        \(announce(on: "ARGV[2]"))
+        redis.call('DEL', lock, $key.reservation(lock))
+        \(announce(on: "$arg.channel", in: names(with: ReleaseReserved.self)))
         return 1
         """)
 
-    /// Lua: the key of the reservation of a lock's key, an expression.
-    static func reservationKey(_ lock: String) -> String { "\(lock) .. \(literal(LockKeys.reservationSuffix))" }
-
     /// Lua: defines `hasReserved(lock, owner, counter)`, which tells whether this owner raised the counter to reserve
     /// the next token.
-    static let hasReserved: String = """
-        local function hasReserved(lock, owner, counter)
-            local reservation = redis.pcall('HMGET', \(reservationKey("lock")), 'owner', 'token')
-            return reservation[1] == owner and reservation[2] == counter
-        end
+    static let hasReserved: LuaFragment = LuaFragment(
+        defines: "hasReserved", names: names,
         """
+        local function hasReserved(lock, owner, counter)
+            local reservation = redis.pcall('HMGET', $key.reservation(lock), $
+              $list(reservation: $reservationField.owner, $reservationField.token))
+            return $reservation.owner == owner and $reservation.token == counter
+        end
+        """)
 }

@@ -8,22 +8,22 @@ extension LockScripts {
     /// Returns: for each hold {place in KEYS, owner value, ms left or -1, counter or '', 1 if it is a reader's else 0}.
     /// Atomic: owners, times and counters belong to the same moment, so no counter is reported for the wrong owner.
     static let inspect = RedisScript(
-        name: "inspect",
+        name: "inspect", names: names + .list("name", of: "KEYS", from: 0, ["lock", "counter"]),
         """
         local found = {}
         \(now)
         \(hasReserved)
-        for place = 1, #KEYS, 2 do
-            local owner = redis.pcall('GET', KEYS[place])
-            local count = redis.pcall('GET', KEYS[place + 1])
+        for place = 1, #KEYS, $#name do
+            local owner = redis.pcall('GET', $name.lock(place))
+            local count = redis.pcall('GET', $name.counter(place))
             if type(count) ~= 'string' then count = '' end
             if type(owner) == 'string' then
-                if hasReserved(KEYS[place], owner, count) then count = string.format('%.0f', count - 2) end
-                found[#found + 1] = {place, owner, redis.call('PTTL', KEYS[place]), count, 0}
+                if hasReserved($name.lock(place), owner, count) then count = string.format('%.0f', count - 2) end
+                found[#found + 1] = {place, owner, redis.call('PTTL', $name.lock(place)), count, 0}
             elseif owner then
-                local readers = redis.pcall('ZRANGEBYSCORE', KEYS[place], '(' .. now, '+inf', 'WITHSCORES')
+                local readers = redis.pcall('ZRANGEBYSCORE', $name.lock(place), '(' .. now, '+inf', 'WITHSCORES')
                 for reader = 1, #readers, 2 do
-                    if readers[reader] ~= 'writer' then
+                    if readers[reader] ~= $writerMark then
                         found[#found + 1] = {place, readers[reader], readers[reader + 1] - now, count, 1}
                     end
                 end
@@ -32,6 +32,8 @@ extension LockScripts {
         return found
         """)
 
+    enum InspectLines: String, ScriptParameter { case mostTickets }
+
     /// Reads lines without changing them.
     ///
     /// KEYS: L of each line.
@@ -39,14 +41,14 @@ extension LockScripts {
     /// Returns: for each ticket that has not ended {place in KEYS, ticket, rank, ms since the rank was drawn}.
     /// Atomic: nothing depends on it.
     static let inspectLines = RedisScript(
-        name: "inspect.lines",
+        name: "inspect.lines", names: names(with: InspectLines.self),
         """
         local found = {}
         \(now)
         for place, lock in ipairs(KEYS) do
-            local line = redis.call('ZRANGE', lock .. \(lineSuffix), 0, ARGV[1] - 1, 'WITHSCORES')
+            local line = redis.call('ZRANGE', $key.line(lock), 0, $arg.mostTickets - 1, 'WITHSCORES')
             for at = 1, #line, 2 do
-                if (redis.call('ZSCORE', lock .. \(endsSuffix), line[at]) or 0) - now > 0 then
+                if (redis.call('ZSCORE', $key.ends(lock), line[at]) or 0) - now > 0 then
                     found[#found + 1] = {place, line[at], line[at + 1] + 0, now - line[at + 1] / 1000}
                 end
             end

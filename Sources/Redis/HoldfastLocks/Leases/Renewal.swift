@@ -28,6 +28,7 @@ struct Renewal: Sendable {
     init(_ quorum: Quorum) { self.quorum = quorum }
 
     mutating func receive(_ answer: Answer) -> Action {
+        defer { assertInvariants() }
         switch answer {
         case .renewed: renewed += 1
         case .repaired:
@@ -59,6 +60,12 @@ struct Renewal: Sendable {
         isDecided = true
         return .failed(definite: false)
     }
+
+    private func assertInvariants() {
+        assert(renewed + refused <= quorum.nodes, "each node answers a round once")
+        assert(repaired + lost <= refused, "a node that had lost the lease does not count as renewed")
+        assert(isDecided || renewed < quorum.majority && refused <= quorum.tolerated, "the answers decide at once")
+    }
 }
 
 /// Translates between nodes and a ``Renewal``.
@@ -74,9 +81,9 @@ struct RenewalMachine: RoundMachine {
 
     mutating func receive(_ reply: NodeReply, phase: Int, from node: Int) -> RoundAction<Verdict> {
         switch reply {
-        case .answer(1, _): step(renewal.receive(.renewed))
-        case .answer(2, _): step(renewal.receive(.repaired))
-        case .answer(0, _): step(renewal.receive(.refused(.lostHold)))
+        case .answer(.done, _): step(renewal.receive(.renewed))
+        case .answer(.restored, _): step(renewal.receive(.repaired))
+        case .answer(.refused, _): step(renewal.receive(.refused(.lostHold)))
         default: step(renewal.receive(.refused(reply.refusal)))
         }
     }

@@ -13,6 +13,8 @@ package struct MarkLog: Sendable {
         var last: String = ""
     }
 
+    private enum Append: String, ScriptParameter { case lifetime, read, last }
+
     /// Appends marks, and reads those that the caller has not seen.
     ///
     /// KEYS: the list.
@@ -21,13 +23,13 @@ package struct MarkLog: Sendable {
     /// out if the list is no longer the one that the caller has read.
     /// Atomic: of two callers, the later one reads the marks of the earlier one.
     static let script: RedisScript = RedisScript(
-        name: "mark",
+        name: "mark", names: Append.names(from: 1) + .list("key", of: "KEYS", ["marks"]),
         """
-        local from = tonumber(ARGV[2])
-        if from > 0 and redis.call('LINDEX', KEYS[1], from - 1) ~= ARGV[3] then from = 0 end
-        for place = 4, #ARGV do redis.call('RPUSH', KEYS[1], ARGV[place]) end
-        redis.call('PEXPIRE', KEYS[1], ARGV[1])
-        return {from, redis.call('LRANGE', KEYS[1], from, -1)}
+        local from = tonumber($arg.read)
+        if from > 0 and redis.call('LINDEX', $key.marks, from - 1) ~= $arg.last then from = 0 end
+        for place = $#arg.rest, #ARGV do redis.call('RPUSH', $key.marks, ARGV[place]) end
+        redis.call('PEXPIRE', $key.marks, $arg.lifetime)
+        return {from, redis.call('LRANGE', $key.marks, from, -1)}
         """)
 
     private let cluster: LockCluster
@@ -87,9 +89,14 @@ package struct MarkLog: Sendable {
     private func send(_ marks: [String]) -> AsyncStream<NodeReplies.Reply> {
         cluster.sendToVoters { node, _ in
             let cursor: Cursor = cursors[node]
-            let arguments: [RedisArgument] =
-                [RedisArgument(max(1, lifetime.milliseconds)), RedisArgument(cursor.count), RedisArgument(cursor.last)]
-                + marks.map { RedisArgument($0) }
+            let known = Append.arguments {
+                switch $0 {
+                case .lifetime: RedisArgument(max(1, lifetime.milliseconds))
+                case .read: RedisArgument(cursor.count)
+                case .last: RedisArgument(cursor.last)
+                }
+            }
+            let arguments = known + marks.map { RedisArgument($0) }
             return ScriptCall(script: Self.script, keys: [key], arguments: arguments)
         }.stream
     }

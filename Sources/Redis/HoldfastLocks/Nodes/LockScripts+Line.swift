@@ -8,6 +8,8 @@ import HoldfastRedis
 extension LockScripts {
     static let line = [draw, queue, leave]
 
+    enum Draw: String, ScriptParameter { case rankKey }
+
     /// Proposes a rank for a new ticket: the node's time in µs, and above every ticket in these lines.
     ///
     /// KEYS: L of each line, node.
@@ -15,19 +17,21 @@ extension LockScripts {
     /// Returns: the rank; {2, rank} the waiter has a rank from an earlier wait; {-1, 0} this incarnation may not vote.
     /// Atomic: it changes nothing.
     static let draw = RedisScript(
-        name: "draw",
+        name: "draw", names: names(with: Draw.self),
         """
         \(checkVote)
-        local kept = ARGV[1] ~= '' and redis.call('GET', ARGV[1])
-        if kept then return {2, tonumber(kept)} end
+        local kept = $arg.rankKey ~= '' and redis.call('GET', $arg.rankKey)
+        if kept then return {$reply.restored, tonumber(kept)} end
         local time = redis.call('TIME')
         local rank = time[1] * 1000000 + time[2]
         for place = 1, #KEYS - 1 do
-            local last = redis.call('ZRANGE', KEYS[place] .. \(lineSuffix), -1, -1, 'WITHSCORES')
+            local last = redis.call('ZRANGE', $key.line($lock(place)), -1, -1, 'WITHSCORES')
             if last[2] then rank = math.max(rank, last[2] + 1) end
         end
         return rank
         """)
+
+    enum Queue: String, ScriptParameter { case ticket, rank, lifetime, rankKey, rankLifetime }
 
     /// Stores or renews a ticket, drops tickets that have ended, and tells whether the node would grant the locks.
     ///
@@ -39,46 +43,49 @@ extension LockScripts {
     /// names that is free; {-1, 0} this incarnation may not vote.
     /// Atomic: a release after the answer finds the ticket, and wakes its client.
     static let queue = RedisScript(
-        name: "queue",
+        name: "queue", names: names(with: Queue.self),
         """
         \(checkVote)
         \(now)
-        local own, isReader = ARGV[1], \(isReader("ARGV[1]"))
+        local own, isReader = $arg.ticket, $isReader($arg.ticket)
         redis.set_repl(redis.REPL_NONE)
-        redis.call('SET', \(anyLineKey), '', 'PX', ARGV[3])
-        if ARGV[4] ~= '' then redis.call('SET', ARGV[4], ARGV[2], 'PX', ARGV[5]) end
+        redis.call('SET', $key.anyLine, '', 'PX', $arg.lifetime)
+        if $arg.rankKey ~= '' then redis.call('SET', $arg.rankKey, $arg.rank, 'PX', $arg.rankLifetime) end
         for place = 1, #KEYS - 1 do
-            local line, ends = KEYS[place] .. \(lineSuffix), KEYS[place] .. \(endsSuffix)
+            local line, ends = $key.line($lock(place)), $key.ends($lock(place))
             for _, ticket in ipairs(redis.call('ZRANGEBYSCORE', ends, '-inf', now)) do
                 redis.call('ZREM', line, ticket)
                 redis.call('ZREM', ends, ticket)
             end
-            redis.call('ZADD', line, ARGV[2], own)
-            redis.call('ZADD', ends, now + ARGV[3], own)
-            redis.call('PEXPIRE', line, ARGV[3])
-            redis.call('PEXPIRE', ends, ARGV[3])
+            redis.call('ZADD', line, $arg.rank, own)
+            redis.call('ZADD', ends, now + $arg.lifetime, own)
+            redis.call('PEXPIRE', line, $arg.lifetime)
+            redis.call('PEXPIRE', ends, $arg.lifetime)
         end
         \(storeStandingRequest)
         redis.set_repl(redis.REPL_ALL)
         local refusal, isInTheWay
         for place = 1, #KEYS - 1 do
-            local lock = KEYS[place]
+            local lock = $lock(place)
             \(findEarlier)
-            local kind, obstacle = redis.call('TYPE', lock).ok, earlier and {-4, earlier}
+            local kind, obstacle = redis.call('TYPE', lock).ok, earlier and {$reply.notItsTurn, earlier}
             if kind == 'zset' then
-                local mark = (redis.call('ZSCORE', lock, 'writer') or 0) - now
+                local mark = (redis.call('ZSCORE', lock, $writerMark) or 0) - now
                 local holds = redis.call('ZRANGEBYSCORE', lock, now + 1, '+inf', 'LIMIT', 0, 2)
-                if isReader and mark > 0 then obstacle = {-4, mark} end
-                if not isReader and #holds > (mark > 0 and 1 or 0) then obstacle = {-3, redis.call('PTTL', lock)} end
+                if isReader and mark > 0 then obstacle = {$reply.notItsTurn, mark} end
+                if not isReader and #holds > (mark > 0 and 1 or 0) then $
+                  obstacle = {$reply.heldByReaders, redis.call('PTTL', lock)} end
             elseif kind ~= 'none' then
-                obstacle = {0, redis.call('PTTL', lock)}
+                obstacle = {$reply.refused, redis.call('PTTL', lock)}
             end
             refusal = refusal or obstacle
-            isInTheWay = isInTheWay or not obstacle and redis.call('ZCARD', lock .. \(lineSuffix)) > 1
+            isInTheWay = isInTheWay or not obstacle and redis.call('ZCARD', $key.line(lock)) > 1
         end
-        if refusal and isInTheWay then return {-5, refusal[2]} end
+        if refusal and isInTheWay then return {$reply.blocksOthers, refusal[2]} end
         return refusal or 0
         """)
+
+    enum Leave: String, ScriptParameter { case ticket, wakesNext }
 
     /// Takes a ticket out of its lines, with its standing request.
     ///
@@ -87,117 +94,119 @@ extension LockScripts {
     /// Returns: 0.
     /// Atomic: the clients that are woken no longer find the ticket.
     static let leave = RedisScript(
-        name: "leave",
+        name: "leave", names: names(with: Leave.self),
         """
         redis.set_repl(redis.REPL_NONE)
-        redis.call('DEL', \(standingKey("ARGV[1]")))
+        redis.call('DEL', $key.standing($arg.ticket))
         local wasFirst = {}
         for place, lock in ipairs(KEYS) do
-            local own, isReader = ARGV[1], true
+            local own, isReader = $arg.ticket, true
             \(now)
             \(findEarlier)
-            wasFirst[place] = redis.call('ZREM', lock .. \(lineSuffix), own) == 1 and not earlier
-            redis.call('ZREM', lock .. \(endsSuffix), own)
+            wasFirst[place] = redis.call('ZREM', $key.line(lock), own) == 1 and not earlier
+            redis.call('ZREM', $key.ends(lock), own)
         end
         redis.set_repl(redis.REPL_ALL)
         for place, lock in ipairs(KEYS) do
-            if ARGV[2] == '1' and wasFirst[place] and redis.call('TYPE', lock).ok ~= 'string' then
+            if $arg.wakesNext == '1' and wasFirst[place] and redis.call('TYPE', lock).ok ~= 'string' then
                 \(wakeFirst(handsOver: false))
             end
         end
         return 0
         """)
-
-    /// Lua: what follows L in the keys of its line.
-    static let lineSuffix: String = literal(LockKeys.lineSuffix)
-    static let endsSuffix: String = literal(LockKeys.endsSuffix)
-
-    /// Lua: the key that exists while the node has any line. With it a call for many locks need not look for each line.
-    static let anyLineKey: String = "KEYS[#KEYS] .. ':lines'"
-
-    /// Lua: the channel on which the client of `ticket` is woken, an expression.
-    static let turnChannel: String = "string.match(ticket, '^.([^\\t]*)')"
-
-    /// Lua: a text in quotes.
-    static func literal(_ text: String) -> String {
-        "'" + text.map { $0 == "\t" ? "\\t" : String($0) }.joined() + "'"
-    }
-
-    private static func isReader(_ ticket: String) -> String { "string.sub(\(ticket), 1, 1) == 'r'" }
+    /// What the text of a ``LockTicket`` says.
+    static let ticketNames: LuaNames = .macros([
+        "isReader": "string.sub(@1, 1, 1) == 'r'",
+        // The channel on which the ticket's client is woken.
+        "turnChannel": "string.match(@1, '^.([^\\t]*)')",
+        // The NodeGrant of `token` for the standing `request` of `ticket`.
+        "grantMessage": "string.format('%s\\n%s\\n%d\\n%s', ticket, $request.owner, token, $request.run)",
+        // A standing `request` that has used up half of its time is left alone.
+        "request.isFresh": "request and left * 2 > $request.ttl + 0",
+    ])
 
     /// Lua: `earlier`, the ms left of the first ticket in the line of `lock` that must be served before the ticket
-    /// `own`; nil if there is none. A ticket that is not in the line comes last. Needs `now` and `isReader`.
-    private static let findEarlier: String = """
+    /// `own`; nil if there is none. A ticket that is not in the line comes last.
+    private static let findEarlier: LuaFragment = LuaFragment(
+        needs: "isReader lock now own", defines: "earlier", names: names,
+        """
         local earlier
         for at = 0, math.huge do
-            local ticket = redis.call('ZRANGE', lock .. \(lineSuffix), at, at)[1]
+            local ticket = redis.call('ZRANGE', $key.line(lock), at, at)[1]
             if not ticket or ticket == own then break end
-            local left = (redis.call('ZSCORE', lock .. \(endsSuffix), ticket) or 0) - now
-            if left > 0 and not (isReader and \(isReader("ticket"))) then
+            local left = (redis.call('ZSCORE', $key.ends(lock), ticket) or 0) - now
+            if left > 0 and not (isReader and $isReader(ticket)) then
                 earlier = left
                 break
             end
         end
-        """
+        """)
 
     /// Lua: refuses a grant of KEYS[place] unless it is the turn of the ticket, an expression, in the line of `lock`.
-    static func checkTurn(of ticket: String, isReader: Bool) -> String {
-        """
-        if redis.call('EXISTS', lock .. \(lineSuffix)) == 1 then
-            local own, isReader = \(ticket), \(isReader)
-            \(now)
-            \(findEarlier)
-            if earlier then
-                local kind = redis.call('TYPE', KEYS[place]).ok
-                if kind == 'none' or kind == 'zset' and isReader then return {-4, earlier} end
-                return {kind == 'zset' and -3 or 0, redis.call('PTTL', KEYS[place])}
+    static func checkTurn(of ticket: String, in names: LuaNames, isReader: Bool) -> LuaFragment {
+        LuaFragment(
+            needs: "lock place", names: names,
+            """
+            if redis.call('EXISTS', $key.line(lock)) == 1 then
+                local own, isReader = \(ticket), \(String(isReader))
+                \(now)
+                \(findEarlier)
+                if earlier then
+                    local kind = redis.call('TYPE', $lock(place)).ok
+                    if kind == 'none' or kind == 'zset' and isReader then return {$reply.notItsTurn, earlier} end
+                    return {kind == 'zset' and $reply.heldByReaders or $reply.refused, redis.call('PTTL', $lock(place))}
+                end
             end
-        end
-        """
+            """)
     }
 
     /// Lua: wakes the first client in the line of `lock`, or all readers before the first writer.
     /// - Parameter handsOver: Whether a writer with a standing request gets the lock. Only a node that has just freed
     ///   the lock does that. Other nodes would count ahead of the holder, and could then no longer store its lease.
-    private static func wakeFirst(handsOver: Bool) -> String {
-        """
-        local hasWoken = false
-        for at = 0, math.huge do
-            local place = string.format('%d', at)
-            local ticket = redis.call('ZRANGE', lock .. \(lineSuffix), place, place)[1]
-            if not ticket then break end
-            local message = ticket
-            \(handsOver ? "if not hasWoken then \(handOver) end" : "")
-            -- A standing request ends no later than its ticket.
-            local isLive = message ~= ticket
-            if not isLive then
-                \(now)
-                isLive = (redis.call('ZSCORE', lock .. \(endsSuffix), ticket) or 0) - now > 0
-            end
-            if isLive then
-                local isReader = \(isReader("ticket"))
-                if isReader or not hasWoken then
-                    redis.pcall('PUBLISH', \(turnChannel), message)
+    private static func wakeFirst(handsOver: Bool) -> LuaFragment {
+        let step: LuaText = handsOver ? "if not hasWoken then \(handOver) end" : ""
+        return LuaFragment(
+            needs: "lock", defines: "hasWoken", names: names,
+            """
+            local hasWoken = false
+            for at = 0, math.huge do
+                local place = string.format('%d', at)
+                local ticket = redis.call('ZRANGE', $key.line(lock), place, place)[1]
+                if not ticket then break end
+                local message = ticket
+                \(step)
+                -- A standing request ends no later than its ticket.
+                local isLive = message ~= ticket
+                if not isLive then
+                    \(now)
+                    isLive = (redis.call('ZSCORE', $key.ends(lock), ticket) or 0) - now > 0
                 end
-                if not isReader then break end
-                hasWoken = true
+                if isLive then
+                    local isReader = $isReader(ticket)
+                    if isReader or not hasWoken then
+                        redis.pcall('PUBLISH', $turnChannel(ticket), message)
+                    end
+                    if not isReader then break end
+                    hasWoken = true
+                end
             end
-        end
-        """
+            """)
     }
 
     /// Lua: announces the release of `lock` on a channel, an expression, and wakes the first in its line. The message
     /// is empty if there is no line. A fault of the line does not fail the release.
     /// - Parameter mayHaveLine: An expression that is false if there is certainly no line.
-    static func announce(on channel: String, mayHaveLine: String = "true") -> String {
-        """
-        local message = ''
-        if \(mayHaveLine) and redis.pcall('EXISTS', lock .. \(lineSuffix)) == 1 then
-            message = pcall(function()
-                \(wakeFirst(handsOver: true))
-            end) and 'line' or ''
-        end
-        redis.pcall('PUBLISH', \(channel), message)
-        """
+    static func announce(on channel: String, in names: LuaNames, mayHaveLine: String = "true") -> LuaFragment {
+        LuaFragment(
+            needs: "lock", defines: "message", names: names,
+            """
+            local message = ''
+            if \(mayHaveLine) and redis.pcall('EXISTS', $key.line(lock)) == 1 then
+                message = pcall(function()
+                    \(wakeFirst(handsOver: true))
+                end) and 'line' or ''
+            end
+            redis.pcall('PUBLISH', \(channel), message)
+            """)
     }
 }

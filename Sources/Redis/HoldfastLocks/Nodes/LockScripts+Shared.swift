@@ -20,24 +20,24 @@ extension LockScripts {
     /// cluster's maximum.
     /// Atomic: no writer can be granted the lock between the check and the entry, and the counter fits to both.
     static let grantShared = RedisScript(
-        name: "grant.shared",
+        name: "grant.shared", names: names(with: Grant.self) + keysOfLock,
         """
         \(checkVote)
-        \(checkTTL("ARGV[2]"))
-        local place, lock = 1, KEYS[1]
-        \(checkTurn(of: "ARGV[3]", isReader: true))
-        local kind = redis.call('TYPE', KEYS[place]).ok
-        if kind ~= 'none' and kind ~= 'zset' then return {0, redis.call('PTTL', KEYS[place])} end
+        if $arg.ttl + 0 > maximum then return {$reply.ttlTooLong, maximum} end
+        local place, lock = 1, $key.lock
+        \(checkTurn(of: "$arg.ticket", in: names(with: Grant.self), isReader: true))
+        local kind = redis.call('TYPE', $lock(place)).ok
+        if kind ~= 'none' and kind ~= 'zset' then return {$reply.refused, redis.call('PTTL', $lock(place))} end
         \(now)
         \(dropReaders)
-        local mark = redis.call('ZSCORE', KEYS[place], 'writer')
-        if mark then return {-4, tonumber(mark) - now} end
-        redis.call('ZADD', KEYS[place], now + tonumber(ARGV[2]), ARGV[1])
+        local mark = redis.call('ZSCORE', $lock(place), $writerMark)
+        if mark then return {$reply.notItsTurn, tonumber(mark) - now} end
+        redis.call('ZADD', $lock(place), now + tonumber($arg.ttl), $arg.owner)
         \(expireWithTheLast)
-        local count = tonumber(redis.call('GET', KEYS[2]) or 0)
+        local count = tonumber(redis.call('GET', $key.counter) or 0)
         local token = math.max(count, floor)
         if token % 2 == 0 then token = token + 1 end
-        if token > count then redis.call('SET', KEYS[2], string.format('%.0f', token)) end
+        if token > count then redis.call('SET', $key.counter, string.format('%.0f', token)) end
         \(raiseHigh)
         return token
         """)
@@ -51,14 +51,14 @@ extension LockScripts {
     /// Atomic: while the reader has its hold, no writer can be granted the lock. Without the check a writer could have
     /// been granted it in between.
     static let confirmShared = RedisScript(
-        name: "confirm.shared",
+        name: "confirm.shared", names: names(with: Confirm.self) + keysOfLock,
         """
         \(checkVote)
         \(now)
-        local ends = redis.pcall('ZSCORE', KEYS[1], ARGV[1])
-        if type(ends) ~= 'string' or tonumber(ends) <= now then return {0, 0} end
-        local token = tonumber(ARGV[2])
-        if tonumber(redis.call('GET', KEYS[2]) or 0) < token then redis.call('SET', KEYS[2], ARGV[2]) end
+        local ends = redis.pcall('ZSCORE', $key.lock, $arg.owner)
+        if type(ends) ~= 'string' or tonumber(ends) <= now then return {$reply.refused, 0} end
+        local token = tonumber($arg.token)
+        if tonumber(redis.call('GET', $key.counter) or 0) < token then redis.call('SET', $key.counter, $arg.token) end
         \(raiseHigh)
         return token
         """)
@@ -79,26 +79,30 @@ extension LockScripts {
     /// Atomic: no writer can be granted the lock between the check and the renewal.
     static let extendShared = RedisScript(
         name: "extend.shared",
+        names: names(with: Extend.self) + keysOfLock + .macros(["arg.doubtfulNodes": "ARGV[$#arg.rest]"]),
         """
         \(checkVote)
         local place = 1
-        local kind = redis.call('TYPE', KEYS[place]).ok
-        if kind ~= 'none' and kind ~= 'zset' then return {0, redis.call('PTTL', KEYS[place])} end
-        local token = tonumber(ARGV[2])
+        local kind = redis.call('TYPE', $lock(place)).ok
+        if kind ~= 'none' and kind ~= 'zset' then return {$reply.refused, redis.call('PTTL', $lock(place))} end
+        local token = tonumber($arg.token)
         \(now)
         \(dropReaders)
-        local isKept = redis.call('ZSCORE', KEYS[place], ARGV[1])
-        local isSure = isKept and (ARGV[4] == ''
-            or not string.find(ARGV[4], ' ' .. redis.call('HGET', KEYS[3], 'index') .. ' ', 1, true))
-        if not isSure and tonumber(redis.call('GET', KEYS[2]) or 0) > token then return {0, -1} end
-        if not isKept and floor > token then return {0, -1} end
-        redis.call('ZADD', KEYS[place], now + tonumber(ARGV[3]), ARGV[1])
+        local isKept = redis.call('ZSCORE', $lock(place), $arg.owner)
+        local isSure = isKept and ($arg.doubtfulNodes == ''
+            or not string.find($arg.doubtfulNodes, ' ' .. redis.call('HGET', $key.node, $nodeField.index) .. ' ', 1, $
+              true))
+        if not isSure and tonumber(redis.call('GET', $key.counter) or 0) > token then return {$reply.refused, -1} end
+        if not isKept and floor > token then return {$reply.refused, -1} end
+        redis.call('ZADD', $lock(place), now + tonumber($arg.ttl), $arg.owner)
         \(expireWithTheLast)
         if isKept then return 0 end
-        redis.call('SET', KEYS[2], ARGV[2])
+        redis.call('SET', $key.counter, $arg.token)
         \(raiseHigh)
-        return {2, 0}
+        return {$reply.restored, 0}
         """)
+
+    enum ReleaseOne: String, ScriptParameter { case owner, channel }
 
     /// Ends a reader's hold. If it was the last one, this is announced, and the first in line is woken.
     ///
@@ -107,34 +111,40 @@ extension LockScripts {
     /// Returns: how many were ended.
     /// Atomic: no reader comes in between the removal and the check whether it was the last one.
     static let releaseShared = RedisScript(
-        name: "release.shared",
+        name: "release.shared", names: names(with: ReleaseOne.self) + keysOfLock,
         """
-        if redis.pcall('ZREM', KEYS[1], ARGV[1]) ~= 1 then return 0 end
+        if redis.pcall('ZREM', $key.lock, $arg.owner) ~= 1 then return 0 end
         local place = 1
         \(now)
         \(dropReaders)
         -- Before a hand-over, which puts a writer's string in the place of the readers.
         \(expireWithTheLast)
-        local mark = redis.call('ZSCORE', KEYS[place], 'writer')
-        if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then
-            local lock = KEYS[place]
-            \(announce(on: "ARGV[2]"))
+        local mark = redis.call('ZSCORE', $lock(place), $writerMark)
+        if redis.call('ZCARD', $lock(place)) == (mark and 1 or 0) then
+            local lock = $lock(place)
+            \(announce(on: "$arg.channel", in: names(with: ReleaseOne.self)))
         end
         return 1
         """)
 
     /// Lua: `now`, the node's time in ms.
-    static let now = """
+    static let now: LuaFragment = LuaFragment(
+        defines: "time now",
+        """
         local time = redis.call('TIME')
         local now = time[1] * 1000 + math.floor(time[2] / 1000)
-        """
+        """)
 
     /// Lua: removes readers, and the mark, from KEYS[place] when their time is over.
-    static let dropReaders = "redis.call('ZREMRANGEBYSCORE', KEYS[place], '-inf', now)"
+    static let dropReaders: LuaFragment = LuaFragment(
+        needs: "now place", names: names,
+        "redis.call('ZREMRANGEBYSCORE', $lock(place), '-inf', now)")
 
     /// Lua: lets KEYS[place] expire with its last reader or its mark.
-    static let expireWithTheLast = """
-        local last = redis.call('ZRANGE', KEYS[place], -1, -1, 'WITHSCORES')
-        if last[2] then redis.call('PEXPIREAT', KEYS[place], last[2]) end
+    static let expireWithTheLast: LuaFragment = LuaFragment(
+        needs: "place", defines: "last", names: names,
         """
+        local last = redis.call('ZRANGE', $lock(place), -1, -1, 'WITHSCORES')
+        if last[2] then redis.call('PEXPIREAT', $lock(place), last[2]) end
+        """)
 }

@@ -9,6 +9,15 @@ package import HoldfastRedis
 /// whether it may write at all (memory is left, the server is no replica, its disk works). A release is allowed on a
 /// full node; after it, grants would be, too.
 extension LockScripts {
+    /// `argument` is the position before the arguments of the first release.
+    private static let togetherNames: LuaNames =
+        names + .list("arg", of: "ARGV", ["grants"]) + Grant.names("grant", from: 1)
+        + .macros([
+            "releasedLock": "KEYS[2 * grants + @1]",
+            "releasingOwner": "ARGV[argument + $#release * @1 - $($#release - $#release.owner)]",
+            "releaseChannel": "ARGV[argument + $#release * @1]",
+        ]) + ReleaseOne.names("release", from: 1)
+
     /// Grants and releases of single locks, each of another one.
     ///
     /// KEYS: of each grant L and C; of each release L; node.
@@ -17,13 +26,13 @@ extension LockScripts {
     /// Returns: of each grant, then of each release, what the script of that name returns, or its error.
     /// Atomic: as each of the two.
     package static let together = RedisScript(
-        name: "together",
+        name: "together", names: togetherNames,
         """
         local redis, KEYS, ARGV = redis, KEYS, ARGV
-        local grants, last, names = ARGV[1] + 0, #KEYS, 1
+        local grants, last, names = $arg.grants + 0, #KEYS, 1
         local floor, high, maximum
-        local vote = grants > 0 and redis.pcall('HGET', KEYS[last], 'vote')
-        local mayHaveLine, semaphore = redis.pcall('EXISTS', \(anyLineKey)) == 1, nil
+        local vote = grants > 0 and redis.pcall('HGET', KEYS[last], $nodeField.vote)
+        local mayHaveLine, semaphore = redis.pcall('EXISTS', $key.anyLine) == 1, nil
         local function read()
             \(readVote)
         end
@@ -31,13 +40,13 @@ extension LockScripts {
             if type(problem) == 'table' then return problem end
             return redis.error_reply(string.find(problem, '^%u+ ') and problem or 'ERR ' .. problem)
         end
-        local refusal = {-1, 0}
+        local refusal = {$reply.mayNotVote, 0}
         if type(vote) == 'table' then
             refusal = vote
-        elseif vote and ARGV[#ARGV] ~= '' and string.sub(vote, 48) == ARGV[#ARGV] then
+        elseif vote and $runID ~= '' and $vote.voter == $runID then
             local isRead, problem = pcall(read)
             refusal = not isRead and errorReply(problem) or nil
-            if \(isOfStore) and \(hasForgotten) then refusal = {-1, 0} end
+            if $vote.isOfStore and $hasForgotten then refusal = {$reply.mayNotVote, 0} end
         end
         local function grant(key, argument)
             \(grantStep)
@@ -47,21 +56,21 @@ extension LockScripts {
             local isDone, answer = true, refusal
             if not refusal then isDone, answer = pcall(grant, 2 * place - 2, argument) end
             answers[place] = isDone and answer or errorReply(answer)
-            argument = argument + 3
+            argument = argument + $#grant
         end
         local releases = last - 1 - 2 * grants
         if releases == 0 then return answers end
         local owners, freed = redis.pcall('MGET', unpack(KEYS, 2 * grants + 1, last - 1)), {}
         for place = 1, releases do
-            if owners[place] == ARGV[argument + 2 * place - 1] then freed[#freed + 1] = KEYS[2 * grants + place] end
+            if owners[place] == $releasingOwner(place) then freed[#freed + 1] = $releasedLock(place) end
             answers[grants + place] = owners.err and owners or 0
         end
         local gone = #freed > 0 and redis.pcall('DEL', unpack(freed))
         for place = 1, gone and releases or 0 do
-            if owners[place] == ARGV[argument + 2 * place - 1] then
+            if owners[place] == $releasingOwner(place) then
                 if type(gone) ~= 'table' then
-                    local lock = KEYS[2 * grants + place]
-                    \(announce(on: "ARGV[argument + 2 * place]", mayHaveLine: "mayHaveLine"))
+                    local lock = $releasedLock(place)
+                    \(announce(on: "$releaseChannel(place)", in: togetherNames, mayHaveLine: "mayHaveLine"))
                 end
                 answers[grants + place] = type(gone) == 'table' and gone or 1
             end

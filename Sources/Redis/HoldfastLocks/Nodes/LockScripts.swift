@@ -21,7 +21,15 @@ package enum LockScripts {
         exclusive + shared + line + nextToken + [vacant, keep, withdraw] + admission + versions + [
             admitStore, MarkLog.script,
         ]
+    /// Every script of this module, for reviewers and for the linter.
+    package static let catalogue: [RedisScript] =
+        all + [
+            forget, level, sift, permissions, trialWrite, census, inspect, inspectLines, chooseNodes, beginMove,
+            finishMove,
+        ]
     static let exclusive = [grant, confirm, extend, release, together]
+
+    enum Grant: String, ScriptParameter { case owner, ttl, ticket }
 
     /// Grants free locks to one owner, and raises their counters above the node's floor.
     ///
@@ -34,59 +42,73 @@ package enum LockScripts {
     /// Atomic: no client sees a lock that is taken but has the old counter, or only some of the locks taken. The
     /// high-water mark is never below a grant.
     package static let grant = RedisScript(
-        name: "grant",
+        name: "grant", names: grantNames,
         """
         \(checkVote)
-        local key, argument, names = 0, 0, (#KEYS - 1) / 2
-        local mayHaveLine, semaphore = true, ARGV[5] and ARGV[4]
+        local key, argument, names = 0, 0, $nameCount
+        local mayHaveLine, semaphore = true, $semaphore
         \(grantStep)
         """)
 
+    /// The places of a grant's keys in KEYS. A slot has the key of its semaphore between the ticket and the run id.
+    private static let grantNames: LuaNames =
+        names(with: Grant.self)
+        + .macros([
+            "firstLock": "key + 1", "lastLock": "key + names",
+            "firstCounter": "key + names + 1", "secondCounter": "key + names + 2", "lastCounter": "key + names * 2",
+            "semaphore": "ARGV[$($#arg.rest + 1)] and ARGV[$#arg.rest]",
+        ])
+
     /// Lua: a grant of `names` locks. Their keys follow KEYS[key], and the arguments follow ARGV[argument].
     /// `mayHaveLine` is false if nobody waits, and `semaphore` is set for a slot.
-    static let grantStep = """
-        \(checkTTL("ARGV[argument + 2]"))
-        for place = key + 1, mayHaveLine and key + names or 0 do
+    static let grantStep: LuaFragment = LuaFragment(
+        needs: "argument floor high key maximum mayHaveLine names semaphore vote", defines: "next before token",
+        names: grantNames,
+        """
+        if $arg.ttl(argument) + 0 > maximum then return {$reply.ttlTooLong, maximum} end
+        for place = $firstLock, mayHaveLine and $lastLock or 0 do
             local lock = semaphore or KEYS[place]
-            \(checkTurn(of: "ARGV[argument + 3]", isReader: false))
+            \(checkTurn(of: "$arg.ticket(argument)", in: grantNames, isReader: false))
         end
-        for place = key + 1, key + names do
-            if not redis.call('SET', KEYS[place], ARGV[argument + 1], 'NX', 'PX', ARGV[argument + 2]) then
+        for place = $firstLock, $lastLock do
+            if not redis.call('SET', KEYS[place], $arg.owner(argument), 'NX', 'PX', $arg.ttl(argument)) then
                 local left = redis.call('PTTL', KEYS[place])
-                local code = 0
+                local code = $reply.refused
                 if redis.call('TYPE', KEYS[place]).ok == 'zset' then
                     \(now)
                     \(dropReaders)
-                    local mark = redis.call('ZSCORE', KEYS[place], 'writer')
-                    code = -3
+                    local mark = redis.call('ZSCORE', KEYS[place], $writerMark)
+                    code = $reply.heldByReaders
                     if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then
-                        redis.call('SET', KEYS[place], ARGV[argument + 1], 'PX', ARGV[argument + 2])
-                        code = 1
+                        redis.call('SET', KEYS[place], $arg.owner(argument), 'PX', $arg.ttl(argument))
+                        code = $reply.done
                     end
                 end
-                if code ~= 1 then
-                    for taken = key + 1, place - 1 do redis.call('DEL', KEYS[taken]) end
+                if code ~= $reply.done then
+                    for taken = $firstLock, place - 1 do redis.call('DEL', KEYS[taken]) end
                     return {code, left}
                 end
             end
         end
-        for place = key + 1, key + names do \(dropVersion(of: "KEYS[place]", for: "ARGV[argument + 1]")) end
-        local next = redis.call('INCRBY', KEYS[key + names + 1], '2')
+        for place = $firstLock, $lastLock do $dropVersion(KEYS[place], $arg.owner(argument)) end
+        local next = redis.call('INCRBY', KEYS[$firstCounter], '2')
         local before = next - 2
         if before < floor then before = floor end
-        for place = key + names + 2, key + names * 2 do
+        for place = $secondCounter, $lastCounter do
             before = math.max(before, tonumber(redis.call('GET', KEYS[place]) or 0))
         end
         local token = before + 2 - before % 2
-        if token >= 9007199254740991 then return redis.error_reply('EXHAUSTED the fencing counter has reached 2^53') end
-        for place = key + names + 1, key + names * 2 do
-            if place > key + names + 1 or token ~= next then
+        if token >= $tokenLimit then return redis.error_reply('EXHAUSTED the fencing counter has reached 2^53') end
+        for place = $firstCounter, $lastCounter do
+            if place > $firstCounter or token ~= next then
                 redis.call('SET', KEYS[place], string.format('%.0f', token))
             end
         end
         \(raiseHigh)
         return token
-        """
+        """)
+
+    enum Confirm: String, ScriptParameter { case owner, token }
 
     /// Stores the token that the attempt chose, if the node still holds the locks for it. A holder that passes the lock
     /// on uses the next token itself, so this ends its reservation for a hand-over.
@@ -98,20 +120,22 @@ package enum LockScripts {
     /// Atomic: the check of the holder and the write are one step. Without the check a slow attempt could store its
     /// token after the node granted the same number to another attempt.
     static let confirm = RedisScript(
-        name: "confirm",
+        name: "confirm", names: names(with: Confirm.self),
         """
         \(checkVote)
-        local names = (#KEYS - 1) / 2
-        local token = tonumber(ARGV[2])
+        local names = $nameCount
+        local token = tonumber($arg.token)
         for place = 1, names do
-            if redis.pcall('GET', KEYS[place]) ~= ARGV[1] then return {0, 0} end
-            if tonumber(redis.call('GET', KEYS[names + place]) or 0) > token then return {0, 0} end
+            if redis.pcall('GET', $lock(place)) ~= $arg.owner then return {$reply.refused, 0} end
+            if tonumber(redis.call('GET', $counter(place)) or 0) > token then return {$reply.refused, 0} end
         end
-        for place = 1, names do redis.call('SET', KEYS[names + place], ARGV[2]) end
-        redis.call('DEL', \(reservationKey("KEYS[1]")))
+        for place = 1, names do redis.call('SET', $counter(place), $arg.token) end
+        redis.call('DEL', $key.reservation($lock(1)))
         \(raiseHigh)
         return token
         """)
+
+    enum Extend: String, ScriptParameter { case owner, token, ttl }
 
     /// Renews a lease at a node that holds it. Restores it at a node that lost it, if no other owner got the lock
     /// there.
@@ -126,37 +150,37 @@ package enum LockScripts {
     /// or -1} another owner has a lock, or was granted it in between; {-1, 0} this incarnation may not vote.
     /// Atomic: no lock can be granted between the check and the renewal.
     static let extend = RedisScript(
-        name: "extend",
+        name: "extend", names: names(with: Extend.self),
         """
         \(checkVote)
-        local names = (#KEYS - 1) / 2
-        local token = tonumber(ARGV[2])
+        local names = $nameCount
+        local token = tonumber($arg.token)
         local complete, isReserved = true, false
         \(hasReserved)
         for place = 1, names do
-            local owner = redis.pcall('GET', KEYS[place])
+            local owner = redis.pcall('GET', $lock(place))
             if not owner then complete = false
-            elseif owner ~= ARGV[1] then return {0, redis.call('PTTL', KEYS[place])} end
-            local counter = redis.call('GET', KEYS[names + place])
+            elseif owner ~= $arg.owner then return {$reply.refused, redis.call('PTTL', $lock(place))} end
+            local counter = redis.call('GET', $counter(place))
             if tonumber(counter or 0) > token then
-                isReserved = owner and hasReserved(KEYS[place], owner, counter)
-                if not isReserved then return {0, -1} end
+                isReserved = owner and hasReserved($lock(place), owner, counter)
+                if not isReserved then return {$reply.refused, -1} end
             end
         end
         if complete then
             \(renewFirstLock)
-            for place = 2, names do redis.call('PEXPIRE', KEYS[place], ARGV[3]) end
-            if isReserved then redis.call('PEXPIRE', \(reservationKey("KEYS[1]")), ARGV[3]) end
+            for place = 2, names do redis.call('PEXPIRE', $lock(place), $arg.ttl) end
+            if isReserved then redis.call('PEXPIRE', $key.reservation($lock(1)), $arg.ttl) end
             return 0
         end
-        if floor > token then return {0, -1} end
+        if floor > token then return {$reply.refused, -1} end
         for place = 1, names do
-            redis.call('SET', KEYS[place], ARGV[1], 'PX', ARGV[3])
-            redis.call('SET', KEYS[names + place], ARGV[2])
-            \(dropVersion(of: "KEYS[place]", for: "ARGV[1]"))
+            redis.call('SET', $lock(place), $arg.owner, 'PX', $arg.ttl)
+            redis.call('SET', $counter(place), $arg.token)
+            $dropVersion($lock(place), $arg.owner)
         end
         \(raiseHigh)
-        return {2, 0}
+        return {$reply.restored, 0}
         """)
 
     /// Renews a lease at a node that holds it. Unlike ``extend``, a node that has lost it does not get it back: that is
@@ -168,13 +192,20 @@ package enum LockScripts {
     /// since; {-1, 0} this incarnation may not vote.
     /// Atomic: no lock can be granted between the check and the renewal.
     package static let keep = RedisScript(
-        name: "keep",
+        name: "keep", names: names(with: Extend.self) + keysOfLock,
         """
         \(checkVote)
         \(checkHolder)
-        redis.call('PEXPIRE', KEYS[1], ARGV[3])
+        redis.call('PEXPIRE', $key.lock, $arg.ttl)
         return 0
         """)
+
+    enum Release: String, ScriptParameter { case owner }
+
+    /// The owner is followed by the channel of each lock, and for a slot by the key of its semaphore.
+    private static let releaseNames: LuaNames =
+        names(with: Release.self)
+        + .macros(["channel": "ARGV[$#arg + @1]", "semaphore": "ARGV[#KEYS + $#arg.rest]"])
 
     /// Deletes the locks that this owner still has, announces it, and wakes the first in line or hands the
     /// lock over to it.
@@ -184,73 +215,76 @@ package enum LockScripts {
     /// Returns: how many were freed.
     /// Atomic: a key cannot get another owner between the check and the deletion.
     package static let release = RedisScript(
-        name: "release",
+        name: "release", names: releaseNames,
         """
         local freed = 0
         for place, key in ipairs(KEYS) do
-            if redis.pcall('GET', key) == ARGV[1] then
+            if redis.pcall('GET', key) == $arg.owner then
                 redis.call('DEL', key)
-                local lock = ARGV[#KEYS + 2] or key
-                \(announce(on: "ARGV[1 + place]"))
+                local lock = $semaphore or key
+                \(announce(on: "$channel(place)", in: releaseNames))
                 freed = freed + 1
             end
         end
         return freed
         """)
 
-    /// Lua: reads the record's `vote`, and ends the script unless the last argument is the run id in it.
-    ///
-    /// The vote is one text with fixed places, because every step of a lock reads it: the floor (places 1 to 16), the
-    /// high-water mark (18 to 33) and the maximum TTL in ms (35 to 46) in decimal digits, and from place 48 on the run
-    /// id of the incarnation that may vote, if there is one.
-    static let checkVote = """
-        local vote = redis.call('HGET', KEYS[#KEYS], 'vote')
-        if not vote or string.sub(vote, 48) ~= ARGV[#ARGV] then return {-1, 0} end
-        if \(isOfStore) and \(hasForgotten) then return {-1, 0} end
+    /// Lua: reads the node's ``Vote``, and ends the script unless the last argument is the run id in it.
+    static let checkVote: LuaFragment = LuaFragment(
+        defines: "vote floor high maximum", names: names,
+        """
+        local vote = redis.call('HGET', $nodeKey, $nodeField.vote)
+        if not vote or $vote.voter ~= $runID then return {$reply.mayNotVote, 0} end
+        if $vote.isOfStore and $hasForgotten then return {$reply.mayNotVote, 0} end
         local floor, high, maximum
         \(readVote)
-        """
+        """)
 
-    /// Lua: ends the script unless the owner in ARGV[1] holds KEYS[1], and KEYS[2] is not above its token in ARGV[2].
-    static let checkHolder: String = """
-        if redis.pcall('GET', KEYS[1]) ~= ARGV[1] then return {0, 0} end
-        if tonumber(redis.call('GET', KEYS[2]) or 0) > tonumber(ARGV[2]) then return {0, 0} end
+    /// Lua: ends the script unless the owner holds the lock, and its counter is not above the token.
+    static let checkHolder: LuaFragment = LuaFragment(
+        names: names(with: Extend.self) + keysOfLock,
         """
+        if redis.pcall('GET', $key.lock) ~= $arg.owner then return {$reply.refused, 0} end
+        if tonumber(redis.call('GET', $key.counter) or 0) > tonumber($arg.token) then return {$reply.refused, 0} end
+        """)
 
-    /// Lua: renews KEYS[1] for ARGV[3] ms. It writes the owner again, because the disk may lack a hand-over. A node
-    /// without memory allows the SET only after another write.
-    static let renewFirstLock: String = """
-        redis.call('PEXPIRE', KEYS[1], ARGV[3])
-        redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[3])
+    /// Lua: renews the first lock. It writes the owner again, because the disk may lack a hand-over. A node without
+    /// memory allows the SET only after another write.
+    static let renewFirstLock: LuaFragment = LuaFragment(
+        names: names(with: Extend.self) + keysOfLock,
         """
+        redis.call('PEXPIRE', $key.lock, $arg.ttl)
+        redis.call('SET', $key.lock, $arg.owner, 'PX', $arg.ttl)
+        """)
 
     /// Lua: reads the numbers in `vote`. Adding 0 converts a text to a number faster than tonumber.
-    static let readVote = """
-        floor, high = string.sub(vote, 1, 16) + 0, string.sub(vote, 18, 33) + 0
-        maximum = string.sub(vote, 35, 46) + 0
+    static let readVote: LuaFragment = LuaFragment(
+        needs: "floor high maximum vote", names: names,
         """
-
-    /// Lua: ends the step if the TTL, an expression, exceeds the vote's maximum.
-    static func checkTTL(_ ttl: String) -> String {
-        "if \(ttl) + 0 > maximum then return {-2, maximum} end"
-    }
+        floor, high = $vote.floor + 0, $vote.high + 0
+        maximum = $vote.maximumTTL + 0
+        """)
 
     /// Lua: raises the node's high-water mark to `token` and above. `high` changes only after the write succeeded,
     /// because the next step in the same call relies on it.
-    static let raiseHigh = """
+    static let raiseHigh: LuaFragment = LuaFragment(
+        needs: "high token vote", names: names,
+        """
         if token > high then
-            local raised = math.min(token + 1024, 9007199254740990)
-            redis.call('HSET', KEYS[#KEYS], 'vote',
-                string.sub(vote, 1, 17) .. string.format('%016.0f', raised) .. string.sub(vote, 34))
+            local raised = math.min(token + $highStep, $($tokenLimit - 1))
+            redis.call('HSET', $nodeKey, $nodeField.vote,
+                $vote.beforeHigh .. $vote.formatHigh(raised) .. $vote.behindHigh)
             high = raised
         end
-        """
+        """)
 
     /// Lua: raises the node's floor to `raised` if it is lower, and the high-water mark with it.
-    static let raiseFloor = """
-        if raised > floor then
-            redis.call('HSET', KEYS[#KEYS], 'vote',
-                string.format('%016.0f %016.0f', raised, math.max(raised, high)) .. string.sub(vote, 34))
-        end
+    static let raiseFloor: LuaFragment = LuaFragment(
+        needs: "floor high raised vote", names: names,
         """
+        if raised > floor then
+            redis.call('HSET', $nodeKey, $nodeField.vote,
+                $vote.formatFloorAndHigh(raised, math.max(raised, high)) .. $vote.behindHigh)
+        end
+        """)
 }

@@ -2,8 +2,8 @@ import HoldfastRedis
 
 /// What one node answered in a round, or why it did not.
 enum NodeReply: Sendable {
-    /// The two integers that a lock script returns. A single integer is the value, with the code 1.
-    case answer(code: Int64, value: Int64)
+    /// The two integers that a lock script returns. A single integer is the value, with the code `done`.
+    case answer(code: LockReply, value: Int64)
     /// The node may not vote, or its record has not been checked on this connection.
     case notVoting
     case error(RedisError)
@@ -11,13 +11,13 @@ enum NodeReply: Sendable {
     /// The outcome to report for a reply that is not a success.
     var refusal: NodeOutcome {
         switch self {
-        case .answer(0, let left): .held(remaining: Self.span(left))
-        case .answer(-3, let left): .heldByReaders(remaining: Self.span(left))
-        case .answer(-4, let left): .writerWaits(remaining: Self.span(left))
-        case .answer(-1, _), .notVoting: .notAdmitted
-        case .answer(-2, let maximum):
+        case .answer(.refused, let left): .held(remaining: Self.span(left))
+        case .answer(.heldByReaders, let left): .heldByReaders(remaining: Self.span(left))
+        case .answer(.notItsTurn, let left): .writerWaits(remaining: Self.span(left))
+        case .answer(.mayNotVote, _), .notVoting: .notAdmitted
+        case .answer(.ttlTooLong, let maximum):
             .failed(RedisError(.server, .answered, "the cluster's maximum TTL is \(maximum) ms"))
-        case .answer(let code, _): .failed(RedisError(.unexpectedReply, .answered, "unknown answer \(code)"))
+        case .answer(let code, _): .failed(RedisError(.unexpectedReply, .answered, "unknown answer \(code.rawValue)"))
         case .error(let error):
             switch error.code {
             case .server, .unexpectedReply: .failed(error)
@@ -33,11 +33,13 @@ enum NodeReply: Sendable {
     /// - Parameter server: Named in errors.
     init(_ cursor: ReplyCursor, server: @autoclosure () -> String) {
         switch cursor.kind {
-        case .integer: self = .answer(code: 1, value: cursor.value)
+        case .integer: self = .answer(code: .done, value: cursor.value)
         case .error: self = .error(RedisError(.server, .answered, cursor.text, server: server()))
         default:
-            if let code = cursor.scalar(at: 0), let value = cursor.scalar(at: 1), code.kind == .integer {
-                self = .answer(code: code.value, value: value.value)
+            if let first = cursor.scalar(at: 0), let value = cursor.scalar(at: 1), first.kind == .integer,
+                let code = LockReply(rawValue: first.value)
+            {
+                self = .answer(code: code, value: value.value)
             } else {
                 let text = "not the script's reply: \(cursor.materialized())"
                 self = .error(RedisError(.unexpectedReply, .answered, text, server: server()))

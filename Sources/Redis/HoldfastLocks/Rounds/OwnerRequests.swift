@@ -28,16 +28,26 @@ final class OwnerRequests: Sendable {
 
     /// - Parameter ticket: Without one, the owner comes after all that wait.
     func grant(ticket: LockTicket? = nil) -> RoundRequest {
-        var arguments = ownerAndTTL
-        if let ticket { arguments.append(ticket.text) } else if !isShared { arguments.append("0") }
+        var arguments = RedisArguments()
+        for parameter in LockScripts.Grant.allCases {
+            switch parameter {
+            case .owner: arguments.append(owner)
+            case .ttl: arguments.append(request.ttl.milliseconds)
+            case .ticket: if let ticket { arguments.append(ticket.text) } else if !isShared { arguments.append("0") }
+            }
+        }
         appendSemaphore(to: &arguments)
         return call(isShared ? LockScripts.grantShared : LockScripts.grant, allKeys, arguments, needsVote: true)
     }
 
     func confirm(_ token: FencingToken) -> RoundRequest {
         var arguments = RedisArguments()
-        arguments.append(owner)
-        arguments.append(token.rawValue)
+        for parameter in LockScripts.Confirm.allCases {
+            switch parameter {
+            case .owner: arguments.append(owner)
+            case .token: arguments.append(token.rawValue)
+            }
+        }
         return call(
             isShared ? LockScripts.confirmShared : LockScripts.confirm, allKeys, arguments, phase: 1, needsVote: true)
     }
@@ -63,10 +73,14 @@ final class OwnerRequests: Sendable {
 
     /// - Parameter longest: The longest provisional lease that a node may grant without a sync.
     func releaseReserved(longest: Duration) -> RoundRequest {
-        var arguments: RedisArguments = RedisArguments()
-        arguments.append(owner)
-        keys.appendAnnouncement(of: request.names[0], to: &arguments)
-        arguments.append(longest.milliseconds)
+        var arguments = RedisArguments()
+        for parameter in LockScripts.ReleaseReserved.allCases {
+            switch parameter {
+            case .owner: arguments.append(owner)
+            case .channel: keys.appendAnnouncement(of: request.names[0], to: &arguments)
+            case .longest: arguments.append(longest.milliseconds)
+            }
+        }
         return call(LockScripts.releaseReserved, allKeys, arguments, needsVote: false)
     }
 
@@ -82,24 +96,25 @@ final class OwnerRequests: Sendable {
     /// Takes back the standing request of this owner.
     func withdraw(_ ticket: LockTicket) -> RoundRequest {
         var arguments = RedisArguments()
-        arguments.append(owner)
-        keys.appendAnnouncement(of: request.names[0], to: &arguments)
-        arguments.append(ticket.text)
+        for parameter in LockScripts.Withdraw.allCases {
+            switch parameter {
+            case .owner: arguments.append(owner)
+            case .channel: keys.appendAnnouncement(of: request.names[0], to: &arguments)
+            case .ticket: arguments.append(ticket.text)
+            }
+        }
         return call(LockScripts.withdraw, ownerKeys, arguments, needsVote: false)
     }
 
     private func renewal(of token: FencingToken) -> RedisArguments {
         var arguments = RedisArguments()
-        arguments.append(owner)
-        arguments.append(token.rawValue)
-        arguments.append(request.ttl.milliseconds)
-        return arguments
-    }
-
-    private var ownerAndTTL: RedisArguments {
-        var arguments = RedisArguments()
-        arguments.append(owner)
-        arguments.append(request.ttl.milliseconds)
+        for parameter in LockScripts.Extend.allCases {
+            switch parameter {
+            case .owner: arguments.append(owner)
+            case .token: arguments.append(token.rawValue)
+            case .ttl: arguments.append(request.ttl.milliseconds)
+            }
+        }
         return arguments
     }
 

@@ -93,7 +93,7 @@ final class Round<Machine: RoundMachine>: ReplyReceiver, Expiring {
 
     func handle(_ reply: NodeReply, _ phase: Int, _ node: Int) {
         if context.meters.isUsed, reply.isFromNode { measure(node) }
-        if case .answer(-1, _) = reply { context.nodes[node].requestCheck() }
+        if case .answer(.mayNotVote, _) = reply { context.nodes[node].requestCheck() }
         if case .error(let error) = reply { context.nodes[node].client.noticed(error) }
         advance { $0.receive(reply, phase: phase, from: node) }
     }

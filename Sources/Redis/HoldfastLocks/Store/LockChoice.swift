@@ -10,10 +10,10 @@ package enum LockChoice: Sendable, Hashable {
     case moving
 
     init(_ name: String, servers: String?) {
-        switch name {
-        case "store": self = .store
-        case "moving": self = .moving
-        default: self = .nodes(id: name, servers: servers ?? "")
+        switch ChoiceWord(rawValue: name) {
+        case .store: self = .store
+        case .moving: self = .moving
+        case nil: self = .nodes(id: name, servers: servers ?? "")
         }
     }
 
@@ -22,7 +22,7 @@ package enum LockChoice: Sendable, Hashable {
         -> LockChoice?
     {
         let key: RedisArgument = LockKeys(prefix: store.configuration.key(prefix)).choice
-        let command = RedisCommand("HMGET", key, "nodes", "servers").idempotent
+        let command = RedisCommand("HMGET", key, ChoiceField.nodes.argument, ChoiceField.servers.argument).idempotent
         var fields: [RedisReply] = try await store.send(command.splitTolerant).array ?? []
         // Idle clients read this too, and only a choice that seems absent may be on another shard.
         if fields.first?.text == nil, store.configuration.partition != nil {

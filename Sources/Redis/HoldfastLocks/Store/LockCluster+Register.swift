@@ -41,10 +41,13 @@ private struct ChoiceWatch: Sendable {
         if case .nodes(cluster.id, _) = known { return nil }
         guard mayChoose else { return known ?? .moving }
         let keys: LockKeys = LockKeys(prefix: store.configuration.key(configuration.prefix))
-        let arguments: [RedisArgument] = [
-            RedisArgument(cluster.id), RedisArgument(configuration.servers),
-            RedisArgument(cluster.aftermath.milliseconds),
-        ]
+        let arguments = LockScripts.ChooseNodes.arguments {
+            switch $0 {
+            case .cluster: RedisArgument(cluster.id)
+            case .servers: RedisArgument(configuration.servers)
+            case .longest: RedisArgument(cluster.aftermath.milliseconds)
+            }
+        }
         let reply: [RedisReply] =
             try await store.run(
                 LockScripts.chooseNodes, keys: [keys.choice, keys.node], arguments: arguments, idempotent: true

@@ -27,11 +27,16 @@ package struct LockMove: Sendable {
         try target.validate()
         let cluster: ClusterDescriptor? =
             target.isStore ? nil : try await LockCluster.initialize(target, transport: transport, runtime: runtime)
-        let choice: RedisArgument = RedisArgument(cluster?.id ?? "store")
+        let choice: RedisArgument = RedisArgument(cluster?.id ?? ChoiceWord.store.rawValue)
         let name: RedisArgument = RedisArgument(runtime.randomHex(bytes: 8))
-        let begun: [Int64] =
-            try await call(LockScripts.beginMove, [choice, name, RedisArgument(target.usualTTL.milliseconds)])
-            .array?.compactMap(\.integer) ?? []
+        let beginning = LockScripts.BeginMove.arguments {
+            switch $0 {
+            case .choice: choice
+            case .move: name
+            case .shortestWait: RedisArgument(target.usualTTL.milliseconds)
+            }
+        }
+        let begun: [Int64] = try await call(LockScripts.beginMove, beginning).array?.compactMap(\.integer) ?? []
         guard begun.count == 2 else { return nil }
         let wait: Duration = AdmissionRule.neededMemory(forLeasesOf: .milliseconds(begun[0]))
         waiting(wait)
@@ -39,9 +44,14 @@ package struct LockMove: Sendable {
         let floor: Int64 = max(begun[1], try await clockFloor())
         if cluster != nil { try await prepareNodes(floor: floor) }
         let longest: Duration = cluster?.aftermath ?? target.usualTTL
-        let arguments: [RedisArgument] = [
-            choice, name, RedisArgument(target.servers), RedisArgument(longest.milliseconds),
-        ]
+        let arguments = LockScripts.FinishMove.arguments {
+            switch $0 {
+            case .choice: choice
+            case .move: name
+            case .servers: RedisArgument(target.servers)
+            case .longest: RedisArgument(longest.milliseconds)
+            }
+        }
         guard try await call(LockScripts.finishMove, arguments).integer == 1 else {
             throw LockError.invalid("the store has lost data during the move, or another move has begun: run it again")
         }

@@ -96,7 +96,9 @@ final class StoreAdmitter: Admitter {
         var standing: LockNode.Standing
         do throws(RedisError) {
             var reply: [RedisReply] = try await ask(runID, longest)
-            if reply.first?.text == "unclaimed", state.withLock({ $0.isWanted && $0.hasEarlierRelease == nil }) {
+            if reply.first?.text == StoreReply.unclaimed.rawValue,
+                state.withLock({ $0.isWanted && $0.hasEarlierRelease == nil })
+            {
                 let isFound: Bool = try await EarlierRelease.hasUsed(node.client, prefix: keys.prefix)
                 state.withLock { $0.hasEarlierRelease = isFound }
                 reply = try await ask(runID, longest)
@@ -120,12 +122,19 @@ final class StoreAdmitter: Admitter {
             if configuration.isNewStore, state.descriptor == nil { return "new" }
             return !state.isWanted ? "watch" : state.hasEarlierRelease == false ? "claim" : "want"
         }
-        let arguments: [RedisArgument] = [
-            RedisArgument(runID), RedisArgument(need), RedisArgument(longest.milliseconds),
-            RedisArgument(runtime.randomHex(bytes: 16)), RedisArgument(Self.maximumTTL.milliseconds),
-            server.keepsEveryWrite ? 1 : 0, RedisArgument(server.ownName), store.neverFailsOver ? 1 : 0,
-            store.acceptsEviction ? 1 : 0,
-        ]
+        let arguments = LockScripts.AdmitStore.arguments {
+            switch $0 {
+            case .run: RedisArgument(runID)
+            case .need: RedisArgument(need)
+            case .longestTTL: RedisArgument(longest.milliseconds)
+            case .newCluster: RedisArgument(runtime.randomHex(bytes: 16))
+            case .maximumTTL: RedisArgument(Self.maximumTTL.milliseconds)
+            case .isDurable: server.keepsEveryWrite ? 1 : 0
+            case .server: RedisArgument(server.ownName)
+            case .neverFailsOver: store.neverFailsOver ? 1 : 0
+            case .acceptsEviction: store.acceptsEviction ? 1 : 0
+            }
+        }
         // Not repeated on a later connection, because its server has another run id.
         return try await node.client.run(LockScripts.admitStore, keys: [keys.choice, keys.node], arguments: arguments)
             .array ?? []
@@ -145,24 +154,24 @@ final class StoreAdmitter: Admitter {
     private static func standing(after reply: [RedisReply], of runID: String, _ state: inout State) -> LockNode.Standing
     {
         state.recovery = nil
-        switch reply.first?.text {
-        case "voting" where reply.count == 3:
+        switch reply.first?.text.flatMap(StoreReply.init) {
+        case .voting where reply.count == 3:
             state.descriptor = ClusterDescriptor(
                 id: reply[1].text ?? "", nodes: 1, maximumTTL: .milliseconds(reply[2].integer ?? 0))
             // If the store loses its choice, this client makes it again.
             state.hasEarlierRelease = false
             return .voting(runID: runID)
-        case "waiting":
+        case .waiting:
             let left: Duration = .milliseconds(reply.last?.integer ?? 0)
             state.recovery = left
             return .waiting(
                 "the store is new or may have lost locks, so it grants none for \(left.roundedUpSeconds) s more")
-        case "unclaimed" where state.hasEarlierRelease == true: return .foreign(EarlierRelease.refusal)
-        case "unclaimed": return .waiting("no lock was asked for yet")
-        case "other": return .foreign(LockChoice.nodes(id: "", servers: reply.last?.text ?? "").refusal)
-        case "moving": return .foreign(LockChoice.moving.refusal)
-        case "member": return .foreign("the store is one of several lock nodes: name them all in HOLDFAST_NODES")
-        case "clock": return .waiting("the store's clock is not between 2020 and 2162: set it right")
+        case .unclaimed where state.hasEarlierRelease == true: return .foreign(EarlierRelease.refusal)
+        case .unclaimed: return .waiting("no lock was asked for yet")
+        case .other: return .foreign(LockChoice.nodes(id: "", servers: reply.last?.text ?? "").refusal)
+        case .moving: return .foreign(LockChoice.moving.refusal)
+        case .member: return .foreign("the store is one of several lock nodes: name them all in HOLDFAST_NODES")
+        case .clock: return .waiting("the store's clock is not between 2020 and 2162: set it right")
         default: return .unknown
         }
     }

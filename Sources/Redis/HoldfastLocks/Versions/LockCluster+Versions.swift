@@ -47,8 +47,15 @@ extension LockCluster {
     package func open(_ claim: WriteClaim, isExpected: (NameStates) -> Bool) async throws(LockError) -> NameStates {
         let names: [LockName] = claim.names.keys.sorted()
         let modes: String = names.map { claim.names[$0] == true ? "w" : "r" }.joined()
+        let arguments = LockScripts.Claim.arguments {
+            switch $0 {
+            case .id: RedisArgument(claim.id)
+            case .holder: RedisArgument(claim.holder)
+            case .modes: RedisArgument(modes)
+            }
+        }
         let round: VersionRound = await ask(
-            LockScripts.claim, about: names, [claim.id, claim.holder, modes], claim: claim, isEnough: isExpected)
+            LockScripts.claim, about: names, arguments, claim: claim, isEnough: isExpected)
         guard round.answers >= quorum.majority else {
             noteOutage()
             throw .unavailable(name: names.map(\.text).joined(separator: ", "), nodes: round.outcomes)
@@ -61,7 +68,13 @@ extension LockCluster {
     ///   - ids: Oldest first.
     ///   - writer: Who has written, or may have. Nil only with proof that the call had no effect.
     package func close(claims ids: [String], on names: [LockName], writer: String?) {
-        let arguments: [RedisArgument] = [RedisArgument(writer ?? ""), versionTTL] + ids.map { RedisArgument($0) }
+        let outcome = LockScripts.CloseClaims.arguments {
+            switch $0 {
+            case .writer: RedisArgument(writer ?? "")
+            case .ttl: versionTTL
+            }
+        }
+        let arguments = outcome + ids.map { RedisArgument($0) }
         let call: ScriptCall = ScriptCall(
             script: LockScripts.closeClaims,
             keys: names.flatMap { [keys.version($0), keys.claims($0)] } + [keys.epoch],
@@ -73,11 +86,16 @@ extension LockCluster {
 
     /// - Parameter isEnough: Whether the answers of a majority so far make it needless to wait long for the others.
     private func ask(
-        _ script: RedisScript, about names: [LockName], _ more: [String], claim: WriteClaim?,
+        _ script: RedisScript, about names: [LockName], _ more: [RedisArgument], claim: WriteClaim?,
         isEnough: (NameStates) -> Bool
     ) async -> VersionRound {
-        let arguments: [RedisArgument] =
-            [RedisArgument(runtime.randomHex(bytes: 8)), versionTTL] + more.map { RedisArgument($0) }
+        let shared = LockScripts.VersionCall.arguments {
+            switch $0 {
+            case .stamp: RedisArgument(runtime.randomHex(bytes: 8))
+            case .ttl: versionTTL
+            }
+        }
+        let arguments = shared + more
         let named: [RedisArgument] =
             names.flatMap { [keys.owner($0), keys.counter($0), keys.version($0), keys.claims($0)] } + [keys.node]
         let replies: NodeReplies = sendToVoters { _, runID in

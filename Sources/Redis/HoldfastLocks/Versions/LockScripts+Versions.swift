@@ -20,6 +20,14 @@ extension LockScripts {
     /// hexadecimal digit.
     static let claimingMark: String = "v"
 
+    /// The parameters with which ``readVersions`` and ``claim`` begin.
+    enum VersionCall: String, ScriptParameter { case stamp, ttl }
+
+    enum Claim: String, ScriptParameter { case id, holder, modes }
+
+    private static let versionCall: LuaNames =
+        names(with: VersionCall.self) + .list("name", of: "KEYS", from: 0, ["lock", "counter", "version", "claims"])
+
     /// Reads the versions of names.
     ///
     /// KEYS: L, C, V and O of each name, node.
@@ -28,14 +36,15 @@ extension LockScripts {
     /// incarnation may not vote.
     /// Atomic: no plain grant comes between the look at the lock and the stamp.
     static let readVersions: RedisScript = RedisScript(
-        name: "versions.read",
+        name: "versions.read", names: versionCall + .macros(["arg.advancesClock": "ARGV[$#arg.rest]"]),
         """
         \(checkVote)
         \(readVersion)
-        if ARGV[3] == '1' then clock = string.format('%.0f', redis.call('HINCRBY', epochKey, 'clock', 1)) end
+        if $arg.advancesClock == '1' then clock = string.format('%.0f', redis.call('HINCRBY', epochKey, $
+          $epochField.clock, 1)) end
         local found = {}
-        for place = 1, #KEYS - 1, 4 do found[#found + 1] = version(place) end
-        return {1, epoch, clock, floor, found}
+        for place = 1, #KEYS - 1, $#name do found[#found + 1] = version(place) end
+        return {$reply.done, epoch, clock, floor, found}
         """)
 
     /// Stores a claim on names, and reads their versions and their other claims.
@@ -47,19 +56,23 @@ extension LockScripts {
     /// Atomic: of two claims on a name, the later one sees the earlier one.
     static let claim: RedisScript = RedisScript(
         name: "versions.claim",
+        names: versionCall + Claim.names("claim", from: VersionCall.allCases.count + 1)
+            + .list("known", of: "known", ["stamp", "writer", "since", "floor", "claims"]),
         """
         \(checkVote)
         \(readVersion)
         local found = {}
-        for place = 1, #KEYS - 1, 4 do
-            local mode, known = string.sub(ARGV[5], #found + 1, #found + 1), version(place)
-            known[5] = redis.call('HGETALL', KEYS[place + 3])
-            redis.call('HSET', KEYS[place + 3], ARGV[3], mode .. ARGV[4])
-            if mode == 'w' and known[1] ~= '' then redis.call('HSET', KEYS[place + 2], ARGV[3], '') end
+        for place = 1, #KEYS - 1, $#name do
+            local mode, known = string.sub($claim.modes, #found + 1, #found + 1), version(place)
+            $known.claims = redis.call('HGETALL', $name.claims(place))
+            redis.call('HSET', $name.claims(place), $claim.id, mode .. $claim.holder)
+            if mode == 'w' and $known.stamp ~= '' then redis.call('HSET', $name.version(place), $claim.id, '') end
             found[#found + 1] = known
         end
-        return {1, epoch, clock, floor, found}
+        return {$reply.done, epoch, clock, floor, found}
         """)
+
+    enum CloseClaims: String, ScriptParameter { case writer, ttl }
 
     /// Closes the claims of one call. After a write the stamp is the id of the last claim, which its holder knows
     /// without asking, unless another write came in between.
@@ -70,21 +83,25 @@ extension LockScripts {
     /// Atomic: nobody sees the old stamp without the claim.
     static let closeClaims: RedisScript = RedisScript(
         name: "versions.close",
+        names: names(with: CloseClaims.self) + .list("name", of: "KEYS", from: 0, ["version", "claims"])
+            + .macros(["lastClaim": "ARGV[#ARGV]", "epochKey": "KEYS[#KEYS]"]),
         """
-        for place = 1, #KEYS - 1, 2 do
+        for place = 1, #KEYS - 1, $#name do
             local wrote = false
-            for _, claim in ipairs(redis.call('HMGET', KEYS[place + 1], unpack(ARGV, 3))) do
-                wrote = wrote or claim and ARGV[1] ~= '' and string.sub(claim, 1, 1) == 'w'
+            for _, claim in ipairs(redis.call('HMGET', $name.claims(place), unpack(ARGV, $#arg.rest))) do
+                wrote = wrote or claim and $arg.writer ~= '' and string.sub(claim, 1, 1) == 'w'
             end
-            local isLast = wrote and redis.call('HEXISTS', KEYS[place], ARGV[#ARGV]) == 1
+            local isLast = wrote and redis.call('HEXISTS', $name.version(place), $lastClaim) == 1
             -- A node without memory allows the HSET only after another write.
-            if wrote then redis.call('DEL', KEYS[place]) else redis.call('HDEL', KEYS[place], unpack(ARGV, 3)) end
-            redis.call('HDEL', KEYS[place + 1], unpack(ARGV, 3))
+            if wrote then redis.call('DEL', $name.version(place)) else redis.call('HDEL', $name.version(place), $
+              unpack(ARGV, $#arg.rest)) end
+            redis.call('HDEL', $name.claims(place), unpack(ARGV, $#arg.rest))
             if wrote then
-                redis.call('HSET', KEYS[place], 'by', ARGV[1])
-                local clock = redis.call('HGET', KEYS[#KEYS], 'clock')
-                if isLast and clock then redis.call('HSET', KEYS[place], 'stamp', ARGV[#ARGV], 'since', clock) end
-                redis.call('PEXPIRE', KEYS[place], ARGV[2])
+                redis.call('HSET', $name.version(place), $versionField.by, $arg.writer)
+                local clock = redis.call('HGET', $epochKey, $epochField.clock)
+                if isLast and clock then redis.call('HSET', $name.version(place), $versionField.stamp, $lastClaim, $
+                  $versionField.since, clock) end
+                redis.call('PEXPIRE', $name.version(place), $arg.ttl)
             end
         end
         return 0
@@ -92,48 +109,54 @@ extension LockScripts {
 
     /// Lua: reads `epoch` and `clock`, and defines `version(place)` for the name whose L is KEYS[place]. Most reads
     /// write nothing, and need no sync. A name without a counter was never locked, unless the floor has risen since.
-    private static let readVersion: String = """
-        local epochKey = KEYS[#KEYS] .. '\(LockKeys.epochSuffix)'
-        local incarnation, epoch, clock = unpack(redis.call('HMGET', epochKey, 'run', 'epoch', 'clock'))
-        if incarnation ~= ARGV[#ARGV] then
+    private static let readVersion: LuaFragment = LuaFragment(
+        needs: "floor", defines: "epochKey incarnation epoch clock version", names: versionCall,
+        """
+        local epochKey = $key.epoch
+        local incarnation, epoch, clock = unpack(redis.call('HMGET', epochKey, $epochField.run, $epochField.epoch, $
+          $epochField.clock))
+        if incarnation ~= $runID then
             local time = redis.call('TIME')
-            epoch, clock = string.sub(ARGV[#ARGV], 1, 8), time[1] .. string.format('%06d', time[2])
-            redis.call('HSET', epochKey, 'run', ARGV[#ARGV], 'epoch', epoch, 'clock', clock)
+            epoch, clock = string.sub($runID, 1, 8), time[1] .. string.format('%06d', time[2])
+            redis.call('HSET', epochKey, $epochField.run, $runID, $epochField.epoch, epoch, $epochField.clock, clock)
         end
         local function version(place)
-            local owner, key = redis.pcall('GET', KEYS[place]), KEYS[place + 2]
-            if type(owner) == 'string' and \(isPlain("owner")) then return {'', '', clock, '0'} end
-            local stamp, writer, since, above = unpack(redis.call('HMGET', key, 'stamp', 'by', 'since', 'floor'))
-            if not stamp and not writer and redis.call('EXISTS', KEYS[place + 1]) == 0 then
-                stamp, since, above = ARGV[1], '0', string.format('%.0f', floor)
-                redis.call('HSET', key, 'stamp', stamp, 'since', since, 'floor', above)
+            local owner, key = redis.pcall('GET', $name.lock(place)), $name.version(place)
+            if type(owner) == 'string' and $isPlain(owner) then return {'', '', clock, '0'} end
+            local stamp, writer, since, above = unpack(redis.call('HMGET', key, $versionField.stamp, $
+              $versionField.by, $versionField.since, $versionField.floor))
+            if not stamp and not writer and redis.call('EXISTS', $name.counter(place)) == 0 then
+                stamp, since, above = $arg.stamp, '0', string.format('%.0f', floor)
+                redis.call('HSET', key, $versionField.stamp, stamp, $versionField.since, since, $versionField.floor, $
+                  above)
             elseif not stamp or not since then
-                stamp, since = stamp or ARGV[1], clock
-                redis.call('HSET', key, 'stamp', stamp, 'since', since)
+                stamp, since = stamp or $arg.stamp, clock
+                redis.call('HSET', key, $versionField.stamp, stamp, $versionField.since, since)
             end
-            if redis.call('PTTL', key) < ARGV[2] - \(renewalStep.milliseconds) then
-                redis.call('PEXPIRE', key, ARGV[2])
+            if redis.call('PTTL', key) < $arg.ttl - \(renewalStep.milliseconds) then
+                redis.call('PEXPIRE', key, $arg.ttl)
             end
             return {stamp, writer or '', since, above or '0'}
         end
-        """
+        """)
 
     /// A read renews the TTL of V only if so much of it has passed.
     static let renewalStep: Duration = .seconds(12 * 3600)
 
     /// Lua: lets a new incarnation keep the epoch of the `former` one. Its data must be complete. Both are expressions.
-    static func keepEpoch(of former: String, for run: String) -> String {
-        """
-        if redis.call('HGET', KEYS[#KEYS] .. '\(LockKeys.epochSuffix)', 'run') == \(former) then
-            redis.call('HSET', KEYS[#KEYS] .. '\(LockKeys.epochSuffix)', 'run', \(run))
-        end
-        """
+    static func keepEpoch(of former: String, for run: String, in names: LuaNames) -> LuaFragment {
+        LuaFragment(
+            names: names,
+            """
+            if redis.call('HGET', $key.epoch, $epochField.run) == \(former) then
+                redis.call('HSET', $key.epoch, $epochField.run, \(run))
+            end
+            """)
     }
 
-    /// Lua: deletes the version of `lock` if `owner` is a plain holder. Both are expressions. KEYS ends with the node.
-    static func dropVersion(of lock: String, for owner: String) -> String {
-        "if \(isPlain(owner)) then redis.call('DEL', KEYS[#KEYS] .. '\(LockKeys.versionInfix)' .. \(lock)) end"
-    }
-
-    private static func isPlain(_ owner: String) -> String { "string.byte(\(owner)) ~= \(Array(claimingMark.utf8)[0])" }
+    static let versionNames: LuaNames = .macros([
+        // Whether an owner value is that of a plain holder.
+        "isPlain": "string.byte(@1) ~= \(Array(claimingMark.utf8)[0])",
+        "dropVersion": "if $isPlain(@2) then redis.call('DEL', $key.version(@1)) end",
+    ])
 }

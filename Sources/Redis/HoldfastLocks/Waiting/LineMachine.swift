@@ -28,14 +28,14 @@ struct LineMachine: RoundMachine {
 
     mutating func receive(_ reply: NodeReply, phase: Int, from node: Int) -> RoundAction<Verdict> {
         switch reply {
-        case .answer(let code, let rank) where code > 0:
-            if code == 2 { kept = max(kept ?? rank, rank) } else { largest = max(largest, rank) }
+        case .answer(let code, let rank) where code == .done || code == .restored:
+            if code == .restored { kept = max(kept ?? rank, rank) } else { largest = max(largest, rank) }
             agreeing += 1
             outcomes[node] = .notAsked
-        case .answer(-5, let left):
+        case .answer(.blocksOthers, let left):
             inTheWay += 1
             refusing += 1
-            outcomes[node] = NodeReply.answer(code: 0, value: left).refusal
+            outcomes[node] = NodeReply.answer(code: .refused, value: left).refusal
         default:
             outcomes[node] = reply.refusal
             if outcomes[node].isByOthers { refusing += 1 } else { failing += 1 }

@@ -24,18 +24,35 @@ struct LineRequests: Sendable {
     }
 
     func queue(rank: Int64, lifetime: Duration, standing: StandingRequest?) -> RoundRequest {
-        var arguments: [RedisArgument] = [
-            RedisArgument(ticket.text), RedisArgument(rank), RedisArgument(lifetime.milliseconds),
-            RedisArgument(rankKey), RedisArgument(LockTicket.rankLifetime.milliseconds),
-        ]
+        var arguments = LockScripts.Queue.arguments {
+            switch $0 {
+            case .ticket: RedisArgument(ticket.text)
+            case .rank: RedisArgument(rank)
+            case .lifetime: RedisArgument(lifetime.milliseconds)
+            case .rankKey: RedisArgument(rankKey)
+            case .rankLifetime: RedisArgument(LockTicket.rankLifetime.milliseconds)
+            }
+        }
         if let standing {
-            arguments += [RedisArgument(standing.owner), counter, RedisArgument(standing.ttl.milliseconds)]
+            arguments += LockScripts.Standing.arguments {
+                switch $0 {
+                case .owner: RedisArgument(standing.owner)
+                case .counter: counter
+                case .ttl: RedisArgument(standing.ttl.milliseconds)
+                }
+            }
         }
         return call(LockScripts.queue, arguments, needsVote: true)
     }
 
     func leave(wakesNext: Bool) -> RoundRequest {
-        call(LockScripts.leave, [RedisArgument(ticket.text), wakesNext ? "1" : "0"], needsVote: false)
+        let arguments = LockScripts.Leave.arguments {
+            switch $0 {
+            case .ticket: RedisArgument(ticket.text)
+            case .wakesNext: wakesNext ? "1" : "0"
+            }
+        }
+        return call(LockScripts.leave, arguments, needsVote: false)
     }
 
     private func call(_ script: RedisScript, _ arguments: [RedisArgument], needsVote: Bool) -> RoundRequest {

@@ -28,7 +28,7 @@ struct ReservationMachine: RoundMachine {
     }
 
     mutating func receive(_ reply: NodeReply, phase: Int, from node: Int) -> RoundAction<Bool> {
-        if case .answer(1, _) = reply { storing += 1 } else { refused += 1 }
+        if case .answer(.done, _) = reply { storing += 1 } else { refused += 1 }
         if storing >= quorum.majority { return .done(true) }
         return asked - refused < quorum.majority ? .done(false) : .wait
     }

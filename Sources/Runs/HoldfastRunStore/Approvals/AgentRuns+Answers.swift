@@ -103,8 +103,8 @@ extension AgentRuns {
     ///   stays so.
     /// Atomic: of two people who answer at the same time, the second sees the vote of the first.
     static let voteScript: RedisScript = RedisScript(
-        name: "agent.vote",
-        ArchiveGate.lua + StoreCipher.guardLua() + Lua.prelude + """
+        ofRuns: "agent.vote",
+        ArchiveGate.lua + StoreCipher.guardLua() + Lua.prelude.source + """
             local run, place = P .. '\(RunKey.infix)' .. ARGV[2], ARGV[3]
             if field(run, 'ask:' .. place) ~= 'open' then return 'closed' end
             local number = field(run, 'asked:' .. place) .. '-0'

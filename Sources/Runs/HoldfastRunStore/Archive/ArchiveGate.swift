@@ -91,7 +91,7 @@ package enum ArchiveGate {
     /// - ARGV: prefix; kind; name.
     /// - Returns: the token of its override if the store has both, as after a restore; else nothing.
     static let locate: RedisScript = RedisScript(
-        name: "agent.archive.locate",
+        ofRuns: "agent.archive.locate",
         lua + """
             local kind, name = ARGV[2], ARGV[3]
             return missing(kind, name) or isStored(kind, name) and redis.call('ZSCORE', overrides(kind), name)
@@ -103,7 +103,7 @@ package enum ArchiveGate {
     /// - ARGV: prefix.
     /// - Returns: its values.
     /// Atomic: the record is that of the server which it names.
-    static let describe: RedisScript = RedisScript(name: "agent.archive.describe", lua + "return archiveRecord()")
+    static let describe: RedisScript = RedisScript(ofRuns: "agent.archive.describe", lua + "return archiveRecord()")
 
     /// A script's reply if it needs an item that may be in the archive.
     package struct Question: Sendable {

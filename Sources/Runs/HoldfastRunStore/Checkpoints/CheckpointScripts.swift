@@ -16,7 +16,7 @@ enum CheckpointScripts {
     /// - Returns: nothing.
     /// Atomic: a run that was erased leaves no record, and an earlier execution does not lower the token.
     static let use: RedisScript = RedisScript(
-        name: "agent.checkpoints.use",
+        ofRuns: "agent.checkpoints.use",
         ArchiveGate.lua + RunLua.prelude + """
             if call('EXISTS', run(ARGV[2])) == 0 then return missing('run', ARGV[2]) end
             local used = decode(field(P .. ':hf:checkpoints:used', ARGV[2]))
@@ -30,7 +30,7 @@ enum CheckpointScripts {
     /// - ARGV: prefix; id.
     /// - Returns: the run's threads, and the seconds for which it is kept, or -1. Nothing if it has no threads.
     static let schedule: RedisScript = RedisScript(
-        name: "agent.checkpoints.schedule",
+        ofRuns: "agent.checkpoints.schedule",
         RunLua.prelude + """
             local used, life = field(P .. ':hf:checkpoints:used', ARGV[2]), call('TTL', run(ARGV[2]))
             if used == '' or live(ARGV[2]) then return {} end
@@ -46,7 +46,7 @@ enum CheckpointScripts {
     /// - ARGV: prefix.
     /// - Returns: up to ten ids.
     static let due: RedisScript = RedisScript(
-        name: "agent.checkpoints.due",
+        ofRuns: "agent.checkpoints.due",
         RunLua.prelude + """
             local key, gone = P .. ':hf:checkpoints:due', {}
             for _, id in ipairs(call('ZRANGEBYSCORE', key, '-inf', SEC, 'LIMIT', 0, 10)) do
@@ -63,7 +63,7 @@ enum CheckpointScripts {
     /// - Returns: whether the map had entries, and whether it has some now.
     /// Atomic: the first write of a later run either comes before, or takes the expiry back.
     static let expire: RedisScript = RedisScript(
-        name: "map.expire",
+        ofRuns: "map.expire",
         StoredMap.lua + """
             local fence, before = redis.call('GET', keys.fence), redis.call('EXISTS', keys.values)
             if ARGV[3] == '' or fence and tonumber(fence) <= tonumber(ARGV[3]) then
@@ -79,7 +79,7 @@ enum CheckpointScripts {
     /// - ARGV: prefix; the map; the entry's key.
     /// - Returns: nothing.
     static let unlist: RedisScript = RedisScript(
-        name: "map.unlist",
+        ofRuns: "map.unlist",
         StoredMap.lua + """
             redis.call('HDEL', keys.values, ARGV[3])
             redis.call('ZREM', keys.order, ARGV[3])
@@ -92,7 +92,7 @@ enum CheckpointScripts {
     /// - ARGV: prefix; the map; the run's token.
     /// - Returns: keys and values in turn.
     static let export: RedisScript = RedisScript(
-        name: "map.export",
+        ofRuns: "map.export",
         StoredMap.lua + """
             if tonumber(redis.call('GET', keys.fence) or 0) > tonumber(ARGV[3]) then return {} end
             return redis.call('HGETALL', keys.values)

@@ -9,7 +9,7 @@ extension StoredMap {
     /// - Returns: '' after the write; the fence if it is above the token.
     /// Atomic: no write of an earlier holder follows one of a later holder.
     package static let writeScript: RedisScript = RedisScript(
-        name: "map.write",
+        ofRuns: "map.write",
         StoredMap.lua + StoreCipher.guardLua() + """
             local fence = redis.call('GET', keys.fence)
             if ARGV[3] ~= '' then
@@ -41,7 +41,7 @@ extension StoredMap {
     /// - ARGV: prefix; the map; the keys.
     /// - Returns: the value of each key, or nothing for it.
     package static let readScript: RedisScript = RedisScript(
-        name: "map.read",
+        ofRuns: "map.read",
         StoredMap.lua + """
             local found = {}
             for at = 3, #ARGV, 1000 do

@@ -48,7 +48,7 @@ package struct CapLedgers: Sendable {
     /// - `share(ledger, id)`: what a reservation has there. `add(ledger, units)`: changes the total, and returns it.
     /// - `expire(ledger, window)`: removes some shares that have left the window, and says whether that were all.
     private static let lua: String =
-        Lua.prelude + """
+        Lua.prelude.source + """
             local MS = SEC * 1000 + math.floor(USEC / 1000)
             local function shares(ledger) return P .. ':hf:cap:' .. ledger end
             local function times(ledger) return P .. ':hf:cap-times:' .. ledger end
@@ -79,7 +79,7 @@ package struct CapLedgers: Sendable {
     /// - Returns: `ok`; `again` old shares are still being removed; `{index, total}` this share, from 0, has no room.
     /// Atomic: no total passes its limit, and a share counts once however often it is reserved.
     package static let reserve = RedisScript(
-        name: "cap.reserve",
+        ofRuns: "cap.reserve",
         lua + """
             local id = ARGV[2]
             for at = 3, #ARGV, 4 do
@@ -108,7 +108,7 @@ package struct CapLedgers: Sendable {
     /// - Returns: nothing.
     /// Atomic: a share is given back once.
     package static let giveBack = RedisScript(
-        name: "cap.return",
+        ofRuns: "cap.return",
         lua + """
             local id = ARGV[2]
             for _, ledger in ipairs({ unpack(ARGV, 3) }) do
@@ -126,6 +126,6 @@ package struct CapLedgers: Sendable {
     /// - ARGV: prefix; the ledger; its window (ms).
     /// - Returns: its units, or `again`.
     static let read = RedisScript(
-        name: "cap.total",
+        ofRuns: "cap.total",
         lua + "return expire(ARGV[2], ARGV[3]) and whole(share(ARGV[2], 'total')) or 'again'")
 }

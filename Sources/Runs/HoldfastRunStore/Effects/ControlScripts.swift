@@ -28,8 +28,8 @@ package enum ControlScripts {
     /// - Returns: 1, or `{data}` if the store has other controls.
     /// Atomic: either the worker learns of a change, or that change wakes its run.
     static let confirm = RedisScript(
-        name: "controls.confirm",
-        Lua.prelude + RunKey.lua + """
+        ofRuns: "controls.confirm",
+        Lua.prelude.source + RunKey.lua + """
 
             local key, id = P .. ':hf:controls', ARGV[3]
             if field(key, 'digest') ~= ARGV[2] then return { field(key, 'data') } end
@@ -47,8 +47,8 @@ package enum ControlScripts {
     /// - Returns: 1 if the partition has them now, or 0 if it has other controls than the replaced ones.
     /// Atomic: of two changes at the same time, one must be repeated on the result of the other.
     static let replace = RedisScript(
-        name: "controls.replace",
-        Lua.prelude + """
+        ofRuns: "controls.replace",
+        Lua.prelude.source + """
             local key = P .. ':hf:controls'
             local digest = field(key, 'digest')
             if digest == ARGV[3] then return 1 end
@@ -68,7 +68,7 @@ package enum ControlScripts {
     /// - Returns: how many are left.
     /// Atomic: a run leaves the set only with its wake.
     static let wake = RedisScript(
-        name: "controls.wake",
+        ofRuns: "controls.wake",
         RunLua.prelude + """
             local key = P .. ':hf:controls:waking'
             for _, id in ipairs(call('SPOP', key, 100)) do wake(id) end

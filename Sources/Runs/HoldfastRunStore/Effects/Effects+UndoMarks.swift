@@ -16,7 +16,7 @@ extension Effects {
     /// - Returns: nothing.
     /// Atomic: of two plans, the slower one does not take `done` back.
     static let markScript = RedisScript(
-        name: "effects.mark",
+        ofRuns: "effects.mark",
         ArchiveGate.lua + RunLua.prelude + """
             \(Mark.lua)
             local question = missing('run', id)

@@ -56,7 +56,7 @@ extension RunStore {
     func workersWithoutControls() async throws(RunError) -> [String] {
         let records: [String] =
             try await send(RedisCommand("SMEMBERS", RedisArgument(keys.workers))).array?.compactMap(\.text) ?? []
-        let field = RedisArgument(RQKeys.controlsField)
+        let field = WorkerField.controls.argument
         let replies: [RedisReply] = try await read(
             all: records.map { RedisCommand("HMGET", RedisArgument($0), "version", "queues", "death", field) })
         return zip(records, replies).compactMap { record, reply in

@@ -76,7 +76,7 @@ extension RunStore {
     /// - ARGV: prefix; the cursor of SCAN.
     /// - Returns: the next cursor; then each key with its family and the name behind that.
     static let scanScript: RedisScript = RedisScript(
-        name: "agent.reseal.scan",
+        ofRuns: "agent.reseal.scan",
         #"""
         local P, page = ARGV[1], redis.call('SCAN', ARGV[2], 'COUNT', 200)
         local families = { journal = true, stream = true, run = true, thread = true, files = true, map = true }
@@ -102,7 +102,7 @@ extension RunStore {
     /// - Returns: nothing.
     /// Atomic: a value that was changed or deleted since stays so.
     static let replaceFieldsScript: RedisScript = RedisScript(
-        name: "agent.reseal.fields",
+        ofRuns: "agent.reseal.fields",
         """
         for at = 3, #ARGV, 3 do
           if redis.call('HGET', ARGV[2], ARGV[at]) == ARGV[at + 1] then
@@ -119,7 +119,7 @@ extension RunStore {
     /// - Returns: nothing.
     /// Atomic: readers and writers see all entries, under the same ids.
     static let replaceEntriesScript: RedisScript = RedisScript(
-        name: "agent.reseal.entries",
+        ofRuns: "agent.reseal.entries",
         """
         local call, key, changes, growth = redis.call, ARGV[2], {}, 0
         for at = 4, #ARGV, 2 do changes[ARGV[at]] = ARGV[at + 1] end

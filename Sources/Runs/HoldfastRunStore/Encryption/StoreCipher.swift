@@ -117,7 +117,7 @@ package struct StoreCipher: Sendable {
     /// - Returns: the id of the store's newest key if the writer lacks it; else nothing.
     /// Atomic: of two processes with different keys, only one can begin.
     static let record: RedisScript = RedisScript(
-        name: "agent.keys",
+        ofRuns: "agent.keys",
         """
         local key = ARGV[1] .. ':hf:encryption'
         local recorded, newest = redis.call('GET', key) or '', string.sub(ARGV[2], -8)

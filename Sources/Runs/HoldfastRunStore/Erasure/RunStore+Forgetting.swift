@@ -10,7 +10,7 @@ extension RunStore {
     /// - Returns: 0 if the memory has changed meanwhile, or if there is no such thread; else 1.
     /// Atomic: the end of another run is not overwritten, and an active run does not bring a deleted memory back.
     static let forgetScript: RedisScript = RedisScript(
-        name: "agent.forget",
+        ofRuns: "agent.forget",
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + """
             local key, question = thread(ARGV[2]), missing('thread', ARGV[2])
             if question then return question end

@@ -30,8 +30,8 @@ package enum RunIndexScript {
     /// - Returns: 1 if more runs have changed, else 0.
     /// Atomic: the tokens of a run are counted once, however many readers update the index.
     package static let update: RedisScript = RedisScript(
-        name: "agent.index",
-        Lua.prelude + RunField.lua + entries + RunRetention.listLua + """
+        ofRuns: "agent.index",
+        Lua.prelude.source + RunField.lua + entries + RunRetention.listLua + """
             if #ARGV > 1 then
               for at = 2, #ARGV do sync(ARGV[at]) end
               return 0

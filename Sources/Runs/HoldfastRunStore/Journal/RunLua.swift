@@ -1,4 +1,5 @@
 import HoldfastJobs
+import HoldfastRedis
 import HoldfastRuntime
 import HoldfastValues
 
@@ -51,7 +52,7 @@ package enum RunLua {
             """
 
     private static let basics =
-        Lua.basics + RunField.lua + """
+        Lua.basics.source + RunField.lua + """
             local MS = SEC * 1000 + math.floor(USEC / 1000)
             local micros = string.format('%d%06d', SEC, USEC)
             local over = { completed = true, stopped = true, failed = true, cancelled = true }
@@ -81,7 +82,7 @@ package enum RunLua {
             """
 
     private static let lifeCycle =
-        Lua.jobBasics + Lua.spawn + Lua.takeTurn + Lua.notify + """
+        Lua.jobBasics.source + Lua.spawn.source + Lua.takeTurn.source + Lua.notify.source + """
             \(RunChain.lua)
             local function write(id, kind, data)
               local number = call('HINCRBY', run(id), 'entries', 1)
@@ -96,7 +97,7 @@ package enum RunLua {
               -- Only the result of an attempt shows that an outage is over.
               if known.parked and decode(known.parked)[1] ~= 'outage' then unpark(id, known.parked) end
               if known.keeper then call('HDEL', run(id), 'keeper') end
-              local isUrgent = known.stop and call('EXISTS', P .. ':hf:full') == 1
+              local isUrgent = known.stop and call('EXISTS', $key.full) == 1
               local keeper = not taker and not queue and not isUrgent and known.keeper
               keeper = keeper and isKept(known.home, keeper) and keeper
               if keeper then queue = known.home end
@@ -109,19 +110,20 @@ package enum RunLua {
               due = due and due > NOW and due
               -- So does the process that keeps its execution, unless it is busy or gone.
               if keeper then due = NOW + 1 end
-              local more = taker and { 'started_at', ISO, 'worker_name', taker, 'hf_token', '1', 'hf_executions', '1',
-                'hf_execution', queue .. ':' .. taker } or { 'hf_name', known.agent }
-              if known.trace ~= '' then more = { 'hf_trace', known.trace, unpack(more) } end
+              local more = taker and { $field.startedAt, ISO, $field.worker, taker, $field.token, '1', $
+                $field.executions, '1',
+                $field.execution, queue .. ':' .. taker } or { $field.name, known.agent }
+              if known.trace ~= '' then more = { $field.trace, known.trace, unpack(more) } end
               writeJob(queue, job, '\(RunScripts.function)', { run = id }, 'agent run ' .. id, '-1', '0', '[]', '0',
-                taker and 'started' or due and 'scheduled' or 'queued', 'result_ttl', '0', unpack(more))
+                taker and 'started' or due and 'scheduled' or 'queued', $field.resultTTL, '0', unpack(more))
               if taker then
                 local ends, member = NOW + \(AgentRuns.attachedLease.seconds), job .. ':' .. taker
-                call('ZADD', P .. ':wip:' .. queue, int(math.ceil(ends) + \(WorkerConfiguration.margin)), member)
-                call('ZADD', P .. ':lease:' .. queue, string.format('%.6f', ends), member)
+                call('ZADD', $key.wip(queue), int(math.ceil(ends) + \(WorkerConfiguration.margin)), member)
+                call('ZADD', $key.lease(queue), string.format('%.6f', ends), member)
               elseif isUrgent then
                 offerJob(queue, job)
-                call('HSET', P .. ':job:' .. job, 'hf_urgent', '1')
-                call('LMOVE', P .. ':queue:' .. queue, P .. ':queue:' .. queue, 'RIGHT', 'LEFT')
+                call('HSET', $key.job(job), $field.urgent, '1')
+                call('LMOVE', $key.queue(queue), $key.queue(queue), 'RIGHT', 'LEFT')
               else
                 if offerJob(queue, job, due) then takeTurn(queue, job, known.agent) end
                 if keeper then recall(queue, job, keeper) end
@@ -130,14 +132,14 @@ package enum RunLua {
                 'taker', taker or '')
               return queue, job
             end
-            local function jobState(id) return field(P .. ':job:' .. field(run(id), 'job'), 'status') end
+            local function jobState(id) return field($key.job(field)(run(id), 'job'), $field.status) end
             local function restart(id)
               local known = record(run(id), 'job', 'queue')
               for _, registry in ipairs({ 'scheduled', 'failed', 'canceled' }) do
                 call('ZREM', P .. ':' .. registry .. ':' .. known.queue, known.job)
               end
-              call('LREM', P .. ':queue:' .. known.queue, 1, known.job)
-              call('DEL', P .. ':job:' .. known.job, P .. ':results:' .. known.job)
+              call('LREM', $key.queue(known.queue), 1, known.job)
+              call('DEL', $key.job(known.job), $key.results(known.job))
               activate(id)
             end
             \(WakeCauses.lua)
@@ -152,7 +154,7 @@ package enum RunLua {
               -- The job may wait for a worker that knows the agent, but any worker can end a cancelled run.
               local known = record(run(id), 'stop', 'queue', 'home')
               local isLate = known.stop and (state == 'scheduled' or state == 'queued'
-                and (known.queue ~= known.home or call('EXISTS', P .. ':hf:full') == 1))
+                and (known.queue ~= known.home or call('EXISTS', $key.full) == 1))
               if isLate or state == '' or state == 'canceled' or state == 'stopped' or state == 'failed' then
                 restart(id)
               end
@@ -175,8 +177,8 @@ package enum RunLua {
               return least
             end
             local function disarm(home, job)
-              if job and call('ZREM', P .. ':scheduled:' .. home .. '.callbacks', job) == 1 then
-                call('DEL', P .. ':job:' .. job)
+              if job and call('ZREM', $key.scheduled(home) .. '.callbacks', job) == 1 then
+                call('DEL', $key.job(job))
               end
             end
             local function alarm(id, due)
@@ -187,7 +189,7 @@ package enum RunLua {
               -- Every worker also serves the callbacks of its queue, and so does a process that waits for its run.
               spawn(known.home .. '.callbacks', job, '\(RunScripts.alarmFunction)', { run = id, alarm = job },
                 'wakes agent run ' .. id, '60', '10', '[5]', '0', due)
-              call('HSET', P .. ':job:' .. job, 'result_ttl', '0')
+              call('HSET', $key.job(job), $field.resultTTL, '0')
             end
             \(ParkingScripts.lua)
             local function report(id, number, kind, data, place)
@@ -290,7 +292,7 @@ package enum RunLua {
     /// `stop(id, data)` asks a run and all runs below it to end, and cancels the jobs of their calls that have not
     /// begun. So nothing of the tree starts afterwards, even if no worker of agents is there.
     package static let stop: String =
-        Lua.cancel + """
+        Lua.cancel.source + """
             local function stop(id, data)
               local tree, at = { id }, 1
               while tree[at] do

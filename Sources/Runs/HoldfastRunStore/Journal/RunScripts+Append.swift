@@ -67,7 +67,7 @@ extension RunScripts {
             published[mark.publishes] = entries
             call('HSET', run(id), 'published', cjson.encode(published))
           elseif mark.forgivesCrashes then
-            call('HDEL', P .. ':job:' .. job, 'hf_crashes')
+            call('HDEL', $key.job(job), $field.crashes)
           elseif mark.repliesTo then
             local _, first = current(id)
             call('HSETNX', run(first), 'reply:' .. mark.repliesTo, int(entries) .. ' ' .. id)
@@ -91,7 +91,7 @@ extension RunScripts {
     /// counted once. An event or a cancellation reaches either the run or its successor. No effect begins under
     /// controls that have been replaced.
     package static let append = RedisScript(
-        name: "agent.append",
+        ofRuns: "agent.append",
         StoreCipher.guardLua() + RunLua.appendPrelude + """
             \(Append.lua)
             position = tonumber(position)
@@ -99,7 +99,7 @@ extension RunScripts {
             local known = record(run(id), 'job', 'owned', 'entries', 'wakes', 'parent', 'below', 'jobs',
               'slots', 'gate', 'blocked', 'status', 'taker', 'webhook', 'stop')
             -- A cancelled run must end even if the store is full.
-            if known.stop then call('DEL', P .. ':hf:nothing') end
+            if known.stop then call('DEL', $key.nothing) end
             local owned, wakes = tonumber(known.owned or 0), tonumber(known.wakes or 0)
             local entries = tonumber(known.entries)
             local parent, jobs = known.parent, known.jobs or ''
@@ -167,10 +167,10 @@ extension RunScripts {
             if taker == execution and status ~= '' and status ~= 'running' then
               local member = job .. ':' .. execution
               taker = taker .. ' left'
-              call('ZREM', P .. ':wip:' .. queue, member)
-              call('ZREM', P .. ':lease:' .. queue, member)
-              call('DEL', P .. ':job:' .. job, P .. ':execution:' .. member, P .. ':executions:' .. job,
-                P .. ':worker:' .. execution .. ':executions')
+              call('ZREM', $key.wip(queue), member)
+              call('ZREM', $key.lease(queue), member)
+              call('DEL', $key.job(job), $key.execution(member), $key.executions(job),
+                $key.workerExecutions(execution))
             end
             call('HSET', run(id), 'owned', int(owned + count), 'entries', int(entries), 'summary', summary,
               'taker', taker)

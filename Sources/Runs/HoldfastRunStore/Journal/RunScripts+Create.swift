@@ -45,7 +45,7 @@ extension RunScripts {
     /// Atomic: two requests at the same time start one run, a thread never has two active runs, and a cancellation of
     /// the parent either reaches the run or refuses it.
     static let create = RedisScript(
-        name: "agent.create",
+        ofRuns: "agent.create",
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + RunLua.stop + RunStore.attachmentLua + """
             \(Create.lua)
             local known = record(run(id), 'digest', 'status')
@@ -55,7 +55,7 @@ extension RunScripts {
             local question = not known.digest and not isNew and missing('run', id)
               or not known.digest and name ~= '' and missing('thread', name)
             if question then return question end
-            if known.digest and token then call('ZREM', P .. ':hf:reserved:run:' .. id, token) end
+            if known.digest and token then call('ZREM', \(IDReservation.key(.run, id: "id")), token) end
             if known.digest and known.digest ~= digest then return { 'other' } end
             if known.digest then return { 'exists', known.status } end
             \(IDReservation.check(.run, id: "id", token: "token"))

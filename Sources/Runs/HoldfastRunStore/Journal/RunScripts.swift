@@ -30,7 +30,7 @@ package enum RunScripts {
 
     /// Refuses writes of all but the run's current worker. A test removes this line, and shows what happens without it.
     static let ownerGuard = """
-        local mine = known.job == job and call('ZSCORE', P .. ':wip:' .. queue, job .. ':' .. execution)
+        local mine = known.job == job and call('ZSCORE', $key.wip(queue), job .. ':' .. execution)
         if not mine then return { 'lost' } end
         """
 
@@ -51,7 +51,7 @@ package enum RunScripts {
     ///   answer already; `over` the run has ended.
     /// Atomic: only one of two answers at the same time counts, and it always wakes the run.
     static let decide = RedisScript(
-        name: "agent.decide",
+        ofRuns: "agent.decide",
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + """
             \(Decide.lua)
             local question = missing('run', id)
@@ -91,7 +91,7 @@ package enum RunScripts {
     /// - Returns: the previous status, or `none`.
     /// Atomic: the end of a run never changes.
     static let cancel = RedisScript(
-        name: "agent.cancel",
+        ofRuns: "agent.cancel",
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + RunLua.stop + """
             \(Cancel.lua)
             local question = missingChain(named)
@@ -100,7 +100,7 @@ package enum RunScripts {
             local status = field(run(id), 'status')
             if status == '' then return 'none' end
             if over[status] then return status end
-            \(Lua.passMemoryLimit)
+            \(Lua.passMemoryLimit.source)
             stop(id, data)
             if status == 'pending' then
               call('LREM', line(field(run(id), 'thread')), 1, id)
@@ -124,7 +124,7 @@ package enum RunScripts {
     /// - Returns: the new status of the run, or `none`.
     /// Atomic: a worker that is about to let the run wait learns of the wake.
     static let wake = RedisScript(
-        name: "agent.wake",
+        ofRuns: "agent.wake",
         RunLua.prelude + """
             \(Wake.lua)
             local known = record(run(id), 'status', 'alarm', 'unfit', 'job')
@@ -154,7 +154,7 @@ package enum RunScripts {
     ///   `{'completed'}`; `{'busy', id}` the thread has this active run; `{'secrets'}` its secrets have expired.
     /// Atomic: two calls at the same time start one activation.
     static let reopen = RedisScript(
-        name: "agent.reopen",
+        ofRuns: "agent.reopen",
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + """
             \(Reopen.lua)
             generation = generation ~= '' and generation
@@ -233,7 +233,7 @@ package enum RunScripts {
     ///   `continued as ID` for the first run of a live ``RunChain``.
     /// Atomic: a run that is reopened at the same time is not deleted.
     package static let remove = RedisScript(
-        name: "agent.remove",
+        ofRuns: "agent.remove",
         ArchiveGate.lua + RunLua.prelude + """
             \(Remove.lua)
             local status, question = field(run(id), 'status'), missing('run', id)

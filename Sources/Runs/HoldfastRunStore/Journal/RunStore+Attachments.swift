@@ -31,7 +31,7 @@ extension RunStore {
     /// - Returns: 1, or 0 if they do not fit, or if the run has ended.
     /// Atomic: a run that was erased gets no file.
     static let attachScript: RedisScript = RedisScript(
-        name: "agent.files",
+        ofRuns: "agent.files",
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + attachmentLua + """
             return live(ARGV[2]) and attach(ARGV[2], 3) and 1 or 0
             """)

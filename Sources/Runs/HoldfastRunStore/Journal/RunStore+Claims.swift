@@ -11,7 +11,7 @@ extension RunStore {
     /// - Returns: 1 if that execution still has the run, else 0.
     /// Atomic: the end of the call either wakes the other run, or is in the journal when this script returns.
     static let awaitClaimScript: RedisScript = RedisScript(
-        name: "agent.await_claim",
+        ofRuns: "agent.await_claim",
         RunLua.prelude + """
             local id = ARGV[2]
             if not live(id) then return 0 end
@@ -22,7 +22,7 @@ extension RunStore {
               call('HSET', run(id), 'blocked', cjson.encode(blocked))
             end
             local isOwner = known.status == 'running' and known.job == ARGV[4]
-              and call('ZSCORE', P .. ':wip:' .. ARGV[3], ARGV[4] .. ':' .. ARGV[5])
+              and call('ZSCORE', $key.wip(ARGV[3]), ARGV[4] .. ':' .. ARGV[5])
             return isOwner and 1 or 0
             """)
 

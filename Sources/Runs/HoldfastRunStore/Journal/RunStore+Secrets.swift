@@ -42,7 +42,7 @@ extension RunStore {
     /// - Returns: nothing.
     /// Atomic: a run that has just completed keeps no secrets.
     static let renewScript: RedisScript = RedisScript(
-        name: "agent.secrets",
+        ofRuns: "agent.secrets",
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + """
             local question = missing('run', ARGV[3])
             if question then return question end

@@ -55,7 +55,7 @@ enum RateLine {
     /// - Returns: 0, or the ms until the run's turn; then the runs that must be woken.
     /// Atomic: no window has more requests, and a new run does not take the turn of one that waits.
     static let reserve: RedisScript = RedisScript(
-        name: "agent.rate",
+        ofRuns: "agent.rate",
         lua + """
             if call('ZSCORE', passed, ARGV[6]) then return { 0 } end
             call('ZREMRANGEBYSCORE', passed, '-inf', int(MS - window))
@@ -91,7 +91,7 @@ enum RateLine {
     /// - ARGV: prefix; name; id.
     /// - Returns: 0; then the runs that must be woken.
     /// Atomic: the runs behind it move up.
-    static let leave: RedisScript = RedisScript(name: "agent.rate.leave", lua + "return depart({ 0 })")
+    static let leave: RedisScript = RedisScript(ofRuns: "agent.rate.leave", lua + "return depart({ 0 })")
 }
 
 extension RunStore {

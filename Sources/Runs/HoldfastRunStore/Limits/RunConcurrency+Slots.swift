@@ -32,7 +32,7 @@ extension RunConcurrency {
             spawn(known.home .. '.callbacks', job, '\(RunScripts.vacateFunction)',
               { member = known.member, gates = decode(known.slots) }, 'frees the slots of ' .. id, '60', '10', '[5]',
               '0')
-            return call('HSET', P .. ':job:' .. job, 'result_ttl', '0')
+            return call('HSET', $key.job(job), $field.resultTTL, '0')
           end
           if known.gate then call('ZREM', slotline(known.gate), id) end
           for gate, limit in pairs(decode(known.slots)) do
@@ -61,7 +61,7 @@ extension RunConcurrency {
     /// - Returns: the number of the full gate, from 1, or 0; `{'lost'}` the execution no longer has the run.
     /// Atomic: a gate never has more runs than its limit, and a free slot is never left while runs wait for it.
     static let admit: RedisScript = RedisScript(
-        name: "agent.admit",
+        ofRuns: "agent.admit",
         OwnerScripts.lua + ownerLua + """
             local held, isSurplus = decode(field(run(id), 'slots')), false
             for at = 6, #ARGV, 2 do

@@ -102,10 +102,13 @@ package final class Attachment: Sendable {
 
     /// - Returns: the verdict of `JobScripts.renew`; nil if the store has not answered.
     private func renewal(_ taken: WallTime) async -> Int64? {
-        let terms: [RedisArgument] = [
-            RedisArgument(execution), RedisArgument(AgentRuns.attachedLease.milliseconds),
-            RedisArgument(WorkerConfiguration.margin),
-        ]
+        let terms = JobScripts.Renew.arguments {
+            switch $0 {
+            case .worker: RedisArgument(execution)
+            case .lease: RedisArgument(AgentRuns.attachedLease.milliseconds)
+            case .margin: RedisArgument(WorkerConfiguration.margin)
+            }
+        }
         return try? await store.call(JobScripts.renew, terms + activation.arguments + [RedisArgument(taken.seconds)])
             .array?.last?.integer
     }

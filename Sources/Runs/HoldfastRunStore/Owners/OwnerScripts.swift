@@ -8,14 +8,14 @@ package enum OwnerScripts {
     static let keeperLua: String = """
         local function isKept(home, mark)
           local lane, worker = string.match(mark, '^(%x*) (.*)$')
-          return lane == '' or call('SISMEMBER', P .. ':workers:' .. home, P .. ':worker:' .. worker) == 1
+          return lane == '' or call('SISMEMBER', $key.queueWorkers(home), $key.worker(worker)) == 1
         end
         local function recall(home, job, mark)
           local lane = string.match(mark, '^%x+')
           if not lane then return end
           lane = home .. '\(QueueName.laneMark)' .. lane
-          if call('RPUSH', P .. ':queue:' .. lane, job) == 1 then
-            call('EXPIRE', P .. ':queue:' .. lane, 60)
+          if call('RPUSH', $key.queue(lane), job) == 1 then
+            call('EXPIRE', $key.queue(lane), 60)
             ring(lane)
           end
         end
@@ -28,10 +28,10 @@ package enum OwnerScripts {
     /// - `dismiss(id, queue, job)`: deletes a run's job, and with it the right of its execution to write.
     /// - `isAbandoned(id)`: whether a run has been ready for some seconds, and has neither a process nor a worker.
     package static let lua: String =
-        RunLua.prelude + Lua.release + RouteScripts.lua + """
+        RunLua.prelude + Lua.release.source + RouteScripts.lua + """
             local function owner(queue, job)
-              local execution = job and string.match(field(P .. ':job:' .. job, 'hf_execution'), ':(%w+)$')
-              local ends = execution and call('ZSCORE', P .. ':lease:' .. queue, job .. ':' .. execution)
+              local execution = job and string.match(field($key.job(job), $field.execution), ':(%w+)$')
+              local ends = execution and call('ZSCORE', $key.lease(queue), job .. ':' .. execution)
               return execution, ends and tonumber(ends) - NOW or 0
             end
             local function isAbandoned(id)
@@ -40,14 +40,14 @@ package enum OwnerScripts {
                 and select(2, owner(known.queue, known.job)) <= 0 and not isServed(known.home, known.agent)
             end
             local function dismiss(id, queue, job)
-              local hash, execution = P .. ':job:' .. job, owner(queue, job)
+              local hash, execution = $key.job(job), owner(queue, job)
               if execution then release(queue, job, execution, field(hash, 'worker_name')) end
-              call('LREM', P .. ':queue:' .. queue, 1, job)
-              call('ZREM', P .. ':scheduled:' .. queue, job)
+              call('LREM', $key.queue(queue), 1, job)
+              call('ZREM', $key.scheduled(queue), job)
               call('DEL', hash)
               if call('ZREM', P .. ':hf:attached', id) == 1 and string.find(queue, '^agents%-%x+$') then
-                call('SREM', P .. ':queues', P .. ':queue:' .. queue)
-                call('DEL', P .. ':workers:' .. queue)
+                call('SREM', $key.queues, $key.queue(queue))
+                call('DEL', $key.queueWorkers(queue))
               end
             end
 
@@ -61,7 +61,7 @@ package enum OwnerScripts {
     ///   `{'busy', worker, ms}` this worker executes the run, and its lease ends after this time if it is not renewed.
     /// Atomic: the new job replaces the old one, so two executions never have the run.
     static let attach: RedisScript = RedisScript(
-        name: "agent.attach",
+        ofRuns: "agent.attach",
         lua + """
             local id = ARGV[2]
             local known = record(run(id), 'status', 'queue', 'job')
@@ -76,7 +76,7 @@ package enum OwnerScripts {
               local execution, left = owner(queue, job)
               -- The caller has the run already if a reply was lost.
               if left > 0 and execution ~= ARGV[3] then
-                return { 'busy', field(P .. ':job:' .. job, 'worker_name'), math.ceil(left * 1000) }
+                return { 'busy', field($key.job(job), $field.worker), math.ceil(left * 1000) }
               end
               dismiss(id, queue, job)
             end
@@ -90,7 +90,7 @@ package enum OwnerScripts {
     /// - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
     /// Atomic: for the same reason as ``attach``.
     static let handBack: RedisScript = RedisScript(
-        name: "agent.handBack",
+        ofRuns: "agent.handBack",
         lua + """
             local id, queue, job, execution = unpack(ARGV, 2, 5)
             local known = record(run(id), 'job')
@@ -108,12 +108,12 @@ package enum OwnerScripts {
     /// - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
     /// Atomic: a death that the repair of the job has counted is not counted again.
     package static let countCrash = RedisScript(
-        name: "agent.countCrash",
-        RunLua.prelude + Lua.countCrash + """
+        ofRuns: "agent.countCrash",
+        RunLua.prelude + Lua.countCrash.source + """
             local id, queue, job, execution = unpack(ARGV, 2, 5)
             local known = record(run(id), 'job')
             \(RunScripts.ownerGuard)
-            countCrash(P .. ':job:' .. job, 0)
+            countCrash($key.job(job), 0)
             return { 'ok' }
             """)
 
@@ -123,7 +123,7 @@ package enum OwnerScripts {
     /// - ARGV: prefix; id.
     /// - Returns: nothing.
     package static let leaveLine: RedisScript = RedisScript(
-        name: "agent.leaveLine",
+        ofRuns: "agent.leaveLine",
         RunLua.prelude + """
             local known = record(run(ARGV[2]), 'status', 'gate')
             if known.status ~= 'waiting' or not known.gate then return end
@@ -138,7 +138,7 @@ package enum OwnerScripts {
     /// - Returns: the member that the run now is at ``SharedGates``, or ''.
     /// Atomic: a run that somebody has just taken keeps its slots.
     static let evict: RedisScript = RedisScript(
-        name: "agent.evict",
+        ofRuns: "agent.evict",
         lua + """
             if isAbandoned(ARGV[2]) then vacate(ARGV[2]) end
             return field(run(ARGV[2]), 'member')
@@ -152,7 +152,7 @@ package enum OwnerScripts {
     /// - Returns: the ids of the runs that have left a private queue.
     /// Atomic: for the same reason as ``attach``.
     package static let adopt: RedisScript = RedisScript(
-        name: "agent.adopt",
+        ofRuns: "agent.adopt",
         lua + """
             local adopted = {}
             for _, id in ipairs(call('ZRANGE', P .. ':hf:attached', 0, tonumber(ARGV[2]) - 1)) do
@@ -185,7 +185,7 @@ package enum OwnerScripts {
     /// - ARGV: prefix; id.
     /// - Returns: 1 or 0 for each member of `Attendance`; nothing if the run has ended, or does not exist.
     static let attendance: RedisScript = RedisScript(
-        name: "agent.attendance",
+        ofRuns: "agent.attendance",
         lua + """
             local known = record(run(ARGV[2]), 'status', 'queue', 'job', 'home', 'stop', 'agent')
             if not known.status or over[known.status] then return {} end

@@ -22,7 +22,7 @@ package enum RouteScripts {
           return queue
         end
         local function isServed(home, name)
-          if call('SCARD', P .. ':workers:' .. home) == 0 then return false end
+          if call('SCARD', $key.queueWorkers(home)) == 0 then return false end
           local ends = call('ZMSCORE', served(home), name, '')
           if (tonumber(ends[1]) or 0) > MS then return true end
           return (tonumber(ends[2]) or 0) > MS and call('HEXISTS', routes(home), name) == 0
@@ -38,7 +38,7 @@ package enum RouteScripts {
     /// - Returns: nothing.
     /// Atomic: a subqueue that has a run keeps its route, by which workers find it.
     package static let announce: RedisScript = RedisScript(
-        name: "agent.announce",
+        ofRuns: "agent.announce",
         RunLua.prelude + lua + """
             local home, ends = ARGV[2], int(MS + ARGV[3])
             call('ZREMRANGEBYSCORE', served(home), '-inf', int(MS))
@@ -56,12 +56,12 @@ package enum RouteScripts {
             local some = call('HRANDFIELD', routes(home), 10, 'WITHVALUES') or {}
             for at = 1, #some, 2 do
               local name, queue = some[at], some[at + 1]
-              local list = P .. ':queue:' .. queue
-              if not call('ZSCORE', served(home), name) and call('EXISTS', list, P .. ':wip:' .. queue,
-                P .. ':scheduled:' .. queue, P .. ':failed:' .. queue) == 0
+              local list = $key.queue(queue)
+              if not call('ZSCORE', served(home), name) and call('EXISTS', list, $key.wip(queue),
+                $key.scheduled(queue), $key.failed(queue)) == 0
               then
                 call('HDEL', routes(home), name)
-                call('SREM', P .. ':queues', list)
+                call('SREM', $key.queues, list)
               end
             end
             """)
@@ -73,7 +73,7 @@ package enum RouteScripts {
             local known = record(run(id), 'job', 'home', 'agent', 'stop')
             \(RunScripts.ownerGuard)
             -- A cancelled run must reach its code even if the store is full.
-            if known.stop then call('DEL', P .. ':hf:nothing') end
+            if known.stop then call('DEL', $key.nothing) end
 
             """
 
@@ -84,14 +84,14 @@ package enum RouteScripts {
     /// - Returns: `{'served'}` or `{'unserved'}`; `{'lost'}` the execution no longer has the run.
     /// Atomic: the new job replaces the old one, and a cancellation that has just arrived still reaches any worker.
     package static let forward: RedisScript = RedisScript(
-        name: "agent.forward",
+        ofRuns: "agent.forward",
         passing + """
             local own = route(known.home, known.agent)
             local target = activate(id, nil, ARGV[6] == '1' and own)
             if not isServed(known.home, known.agent) then return { 'unserved' } end
             -- The run was the first of its subqueue, and stays that.
             if queue == own and target == own then
-              call('LMOVE', P .. ':queue:' .. own, P .. ':queue:' .. own, 'RIGHT', 'LEFT')
+              call('LMOVE', $key.queue(own), $key.queue(own), 'RIGHT', 'LEFT')
             end
             return { 'served' }
             """)
@@ -103,7 +103,7 @@ package enum RouteScripts {
     /// - Returns: as ``forward``. An unserved run stays with its execution.
     /// Atomic: the new job replaces the old one.
     package static let offer: RedisScript = RedisScript(
-        name: "agent.offer",
+        ofRuns: "agent.offer",
         passing + """
             if (tonumber(call('ZSCORE', served(known.home), known.agent)) or 0) <= MS then return { 'unserved' } end
             activate(id, nil, route(known.home, known.agent))
@@ -119,11 +119,11 @@ package enum RouteScripts {
     /// - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
     /// Atomic: the new job replaces the old one, in a subqueue that workers can find.
     package static let refuse: RedisScript = RedisScript(
-        name: "agent.refuse",
+        ofRuns: "agent.refuse",
         passing + """
             local own, refusers = record(run(id), 'refusers', 'slots', 'gate', 'entries', 'stop'), { ARGV[6] }
             for _, worker in ipairs(decode(own.refusers)) do
-              local isLive = call('SISMEMBER', P .. ':workers:' .. known.home, P .. ':worker:' .. worker) == 1
+              local isLive = call('SISMEMBER', $key.queueWorkers(known.home), $key.worker(worker)) == 1
               if isLive and worker ~= ARGV[6] then refusers[#refusers + 1] = worker end
             end
             table.sort(refusers)

@@ -10,7 +10,7 @@ extension RunStore {
     /// - Returns: 1 if the run is abandoned, else 0.
     /// Atomic: a run that somebody has taken, or whose journal has grown, is not cancelled.
     static let abandonScript: RedisScript = RedisScript(
-        name: "agent.abandon",
+        ofRuns: "agent.abandon",
         OwnerScripts.lua + RunLua.stop + """
             local id = ARGV[2]
             local known = record(run(id), 'unnamed', 'status', 'stop', 'queue', 'job', 'home', 'agent', 'entries')
@@ -18,7 +18,7 @@ extension RunStore {
               return 0
             end
             -- A job that is not due yet is reserved for the caller that waits for the run.
-            local due = tonumber(call('ZSCORE', P .. ':scheduled:' .. known.queue, known.job))
+            local due = tonumber(call('ZSCORE', $key.scheduled(known.queue), known.job))
             if due and due > NOW or select(2, owner(known.queue, known.job)) > 0 then return 0 end
             if isServed(known.home, known.agent) or call('SCARD', children(id)) > 0 then return 0 end
             if ARGV[3] == known.entries then stop(id, ARGV[4]) end

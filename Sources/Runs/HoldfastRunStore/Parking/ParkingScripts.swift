@@ -28,7 +28,7 @@ enum ParkingScripts {
         local function wakeBy(id, time)
           if time <= NOW then return wake(id, '') end
           local known = record(run(id), 'status', 'home', 'alarm')
-          local own = known.alarm and call('ZSCORE', P .. ':scheduled:' .. known.home .. '.callbacks', known.alarm)
+          local own = known.alarm and call('ZSCORE', $key.scheduled(known.home) .. '.callbacks', known.alarm)
           if known.status == 'waiting' and own and tonumber(own) > time then alarm(id, time) end
         end
         local function giveTurn(group, pause)
@@ -81,7 +81,7 @@ enum ParkingScripts {
     /// - Returns: nothing.
     /// Atomic: a run that has been woken since stays awake, and a run gives up its alarm only for a turn.
     static let park = RedisScript(
-        name: "agent.park",
+        ofRuns: "agent.park",
         RunLua.prelude + """
             \(Park.lua)
             local known = record(run(id), 'status', 'job')
@@ -97,7 +97,7 @@ enum ParkingScripts {
     /// - Returns: nothing; `{'lost'}` the execution no longer has the run.
     /// Atomic: the run leaves its group only together with the release of others.
     static let unpark = RedisScript(
-        name: "agent.unpark",
+        ofRuns: "agent.unpark",
         RunLua.prelude + """
             local id, queue, job, execution = unpack(ARGV, 2, 5)
             local known = record(run(id), 'job', 'parked')
@@ -120,7 +120,7 @@ enum ParkingScripts {
     /// - ARGV: prefix; ``List``.
     /// - Returns: `{kind, name, tool, count, {id, milliseconds, …}}` for each group.
     static let list = RedisScript(
-        name: "agent.parked",
+        ofRuns: "agent.parked",
         RunLua.prelude + """
             \(List.lua)
             local found = {}

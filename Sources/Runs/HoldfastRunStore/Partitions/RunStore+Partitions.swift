@@ -22,7 +22,7 @@ extension RunStore {
           local job = 'wake-' .. redis.sha1hex(id .. micros)
           spawn(queue .. '.callbacks', job, '\(RunScripts.alarmFunction)', { run = id, alarm = '' },
             'wakes agent run ' .. id, '60', '10', '[5]', '0')
-          call('HSET', P .. ':job:' .. job, 'result_ttl', '0')
+          call('HSET', $key.job(job), $field.resultTTL, '0')
         end
         """
 
@@ -33,7 +33,7 @@ extension RunStore {
     /// - Returns: 1, or 0 if the run has ended already.
     /// Atomic: the end of the run either wakes the other one, or the caller learns of it.
     static let awaitScript: RedisScript = RedisScript(
-        name: "agent.await",
+        ofRuns: "agent.await",
         RunLua.prelude + """
             local id = current(ARGV[2])
             if not live(id) then return 0 end

@@ -82,7 +82,7 @@ package struct SharedGates: Sendable {
     /// - Returns: `{member, created, the former member or ''}`; `{'lost'}` the execution no longer has the run.
     /// Atomic: whoever lets the run wait or end afterwards frees all these gates.
     static let enter: RedisScript = RedisScript(
-        name: "agent.enter",
+        ofRuns: "agent.enter",
         RunLua.prelude + RunConcurrency.ownerLua + """
             -- A run that was migrated from a single store may still stand at a gate of its own partition.
             if not known.member then vacate(id) end
@@ -99,7 +99,7 @@ package struct SharedGates: Sendable {
     /// - ARGV: prefix; id; member; the gate, or '' if the run has all its slots.
     /// - Returns: 1, or 0 if the member is stale.
     static let settle: RedisScript = RedisScript(
-        name: "agent.settle",
+        ofRuns: "agent.settle",
         RunLua.prelude + """
             local key = run(ARGV[2])
             if field(key, 'member') ~= ARGV[3] then return 0 end
@@ -130,7 +130,7 @@ package struct SharedGates: Sendable {
     /// - Returns: 1 if it has a slot, or else some members that have one.
     /// Atomic: a gate never has more members than its limit, and a free slot is never left while members wait for it.
     static let request: RedisScript = RedisScript(
-        name: "agent.request",
+        ofRuns: "agent.request",
         gate + """
             -- The slot may have been granted under a higher limit.
             if call('SCARD', holders) > tonumber(ARGV[3]) then call('SREM', holders, member) end
@@ -146,7 +146,7 @@ package struct SharedGates: Sendable {
     /// - Returns: nothing.
     /// Atomic: as ``request``.
     static let leave: RedisScript = RedisScript(
-        name: "agent.leave",
+        ofRuns: "agent.leave",
         gate + """
             call('SREM', holders, member)
             call('ZREM', waiting, member)

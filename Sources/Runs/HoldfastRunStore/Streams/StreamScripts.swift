@@ -24,7 +24,7 @@ enum StreamScripts {
     /// - Returns: for each run `ok`, also if the batch was written before, or `lost` if its writer no longer has it.
     /// Atomic: only the run's current worker writes, and each batch is written once.
     static let append: RedisScript = RedisScript(
-        name: "agent.stream.append",
+        ofRuns: "agent.stream.append",
         RunField.lua + """
             local call = redis.call
             local time = call('TIME')
@@ -116,7 +116,7 @@ enum StreamScripts {
     ///   status, the journal's length, its last scanned entry, its entries, and the stream's entries as lines.
     /// Atomic: a reader that sees the end has seen all that came before it.
     static let read: RedisScript = RedisScript(
-        name: "agent.stream.read",
+        ofRuns: "agent.stream.read",
         RunField.lua + """
             local call, P, id = redis.call, ARGV[1], ARGV[2]
             local stream, journal = P .. ':hf:stream:' .. id, P .. ':hf:journal:' .. id

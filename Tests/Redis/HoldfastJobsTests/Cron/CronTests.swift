@@ -147,9 +147,9 @@ import Testing
     }
 
     @Test func withoutTheGuardItIsHadTwice() async throws {
-        #expect(JobScripts.cronTick.source.contains(JobScripts.tickGuard))
+        #expect(JobScripts.cronTick.source.contains(JobScripts.tickGuard.source))
         let mutant = RedisScript(
-            name: "mutant", JobScripts.cronTick.source.replacing(JobScripts.tickGuard, with: "-- no guard"))
+            name: "mutant", JobScripts.cronTick.source.replacing(JobScripts.tickGuard.source, with: "-- no guard"))
         try await withRedis { redis in
             try await CronTable(client: redis.client).define(entry("report", "0 0 1 1 *"))
             try await makeDue(redis, 600)

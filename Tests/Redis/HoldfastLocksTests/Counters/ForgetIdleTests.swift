@@ -76,7 +76,7 @@ import Testing
             let second = try await cycle(locks, name).token
             #expect(second > first)
 
-            let raise = LockScripts.raiseFloor
+            let raise = LockScripts.raiseFloor.source
             try #require(LockScripts.forget.source.contains(raise), "the script has changed: mend the mutation")
             let mutant = RedisScript(name: "mutant", LockScripts.forget.source.replacing(raise, with: ""))
             for node in 0..<3 { #expect(try await forget(locks, name, on: node, mutant)[0] == 1) }

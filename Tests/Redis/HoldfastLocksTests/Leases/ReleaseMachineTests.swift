@@ -10,7 +10,7 @@ import Testing
             var machine = ReleaseMachine(Quorum(nodes: nodes), asked: asked)
             #expect(machine.needed == needed)
             for node in 1...needed {
-                guard case .done = machine.receive(.answer(code: 1, value: 1), phase: 0, from: node) else {
+                guard case .done = machine.receive(.answer(code: .done, value: 1), phase: 0, from: node) else {
                     #expect(node < needed)
                     continue
                 }

@@ -372,7 +372,7 @@ import Testing
         func receive(_ reply: NodeReply, phase: Int, from node: Int) {
             let text =
                 switch reply {
-                case .answer(let code, let value): "\(code) \(value)"
+                case .answer(let code, let value): "\(code.rawValue) \(value)"
                 case .notVoting: "not voting"
                 case .error(let error): "\(error.code)"
                 }

@@ -178,9 +178,9 @@ import Testing
             let provisional = Validity(start: standing.began, ttl: lifetime).until
             let now = stage.runtime.now
             let receiver = LeaseExtension(lease, start: now, locks.quorum)
-            receiver.receive(.answer(code: 1, value: 0), phase: 0, from: 0)
+            receiver.receive(.answer(code: .done, value: 0), phase: 0, from: 0)
             #expect(lease.validUntil == provisional && lease.holders == [0, 1])
-            receiver.receive(.answer(code: 1, value: 0), phase: 0, from: 1)
+            receiver.receive(.answer(code: .done, value: 0), phase: 0, from: 1)
             #expect(lease.validUntil == Validity(start: now, ttl: ttl).until)
             stage.runtime.jump(lifetime)
             late.extendProvisional(to: Validity(start: stage.runtime.now, ttl: ttl))

@@ -58,17 +58,19 @@ import Testing
     }
 
     @Test func theRankIsTheLargestOfAMajorityOrOneThatWasKept() {
-        let proposals: [NodeReply] = [.answer(code: 1, value: 5), .notVoting, .answer(code: 1, value: 9)]
+        let proposals: [NodeReply] = [.answer(code: .done, value: 5), .notVoting, .answer(code: .done, value: 9)]
         #expect(verdict(proposals) == nil)
-        #expect(verdict(proposals + [.answer(code: 1, value: 6)]) == .agreed(rank: 9))
-        #expect(verdict(proposals + [.answer(code: 2, value: 3)]) == .agreed(rank: 3))
+        #expect(verdict(proposals + [.answer(code: .done, value: 6)]) == .agreed(rank: 9))
+        #expect(verdict(proposals + [.answer(code: .restored, value: 3)]) == .agreed(rank: 3))
     }
 
     @Test func aRefusalByAMinorityIsNoSignOfAMajority() {
-        let replies: [NodeReply] = [.answer(code: 0, value: 5), .notVoting, .notVoting, .answer(code: -4, value: 5)]
+        let replies: [NodeReply] = [
+            .answer(code: .refused, value: 5), .notVoting, .notVoting, .answer(code: .notItsTurn, value: 5),
+        ]
         #expect(verdict(replies) == nil)
         guard case .refused(.unavailable, _)? = verdict(replies + [.notVoting]),
-            case .refused(.held, _)? = verdict(replies + [.answer(code: 1, value: 0)])
+            case .refused(.held, _)? = verdict(replies + [.answer(code: .done, value: 0)])
         else {
             Issue.record("the last answer did not decide")
             return

@@ -45,7 +45,7 @@ import Testing
             let refused = try await fixture.client.run(RunScripts.append, keys: [], arguments: late)
             #expect(refused.array?.first?.text == "lost")
             let source = RunScripts.append.source
-            let mutant = source.replacing(RunScripts.ownerGuard, with: "")
+            let mutant = source.replacing(RedisScript(ofRuns: "guard", RunScripts.ownerGuard).source, with: "")
             #expect(mutant != source)
             let script = RedisScript(name: "mutant", mutant)
             let accepted = try await fixture.client.run(script, keys: [], arguments: late)

@@ -68,7 +68,10 @@ import Testing
                 try await fixture.runs.begin(request, id: "r", policy: .reject, by: "").attachment)
             await former.handBack()
             let present = try await former.store.attach("r", as: "abc").get()
-            for (text, isKept) in [(source, true), (source.replacing(RunScripts.ownerGuard, with: ""), false)] {
+            for (text, isKept) in [
+                (source, true),
+                (source.replacing(RedisScript(ofRuns: "guard", RunScripts.ownerGuard).source, with: ""), false),
+            ] {
                 _ = try await former.store.call(RedisScript(name: "late", text), ["r"] + former.activation.arguments)
                 let job = try await fixture.client.send(RedisCommand("HGET", "rq:hf:run:r", "job")).text
                 #expect((job == present.activation.job) == isKept)

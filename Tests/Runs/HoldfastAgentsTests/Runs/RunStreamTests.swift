@@ -85,7 +85,8 @@ import Testing
             let late: [RedisArgument] = ["rq", "r", "agents", "old", "0123", "w", 1, 1000, "", 1, "add", #"["g"]"#]
             let refused = try await fixture.client.run(StreamScripts.append, keys: [], arguments: late)
             #expect(try await Self.length(fixture) == 0 && refused.array?.first?.text == "lost")
-            let mutant = StreamScripts.append.source.replacing(RunScripts.ownerGuard, with: "")
+            let mutant = StreamScripts.append.source.replacing(
+                RedisScript(ofRuns: "guard", RunScripts.ownerGuard).source, with: "")
             try await fixture.client.run(RedisScript(name: "mutant", mutant), keys: [], arguments: late)
             #expect(try await Self.length(fixture) == 1)
         }

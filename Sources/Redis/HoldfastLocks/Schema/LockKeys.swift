@@ -89,25 +89,10 @@ package final class LockKeys: Sendable {
         prefix.reduce(into: "") { $0 += "*?[]\\".contains($1) ? "\\\($1)" : "\($1)" } + "*"
     }
 
-    /// The key of the node's record, a hash with these fields:
-    ///
-    /// - `cluster`, `nodes`, `index`, `maximum_ttl`: the descriptor.
-    /// - `vote`: see ``LockScripts/checkVote``.
-    /// - `prepared`: the run id of the incarnation in which the node was initialised.
-    /// - `durable`: whether the node synced every write when it was admitted.
-    /// - `server`: the server's own name when it was admitted.
-    /// - `blank_run`, `blank_since`, on a node that is blank or has evicted keys: the run id, and the uptime in s, when
-    ///   that was noticed.
-    /// - `promoted`, `evicted`, on a store: see ``LockScripts/hasForgotten``.
+    /// The key of the node's record, a hash of ``NodeField``.
     package let node: RedisArgument
 
-    /// The key of a store's ``LockChoice``, a hash with these fields:
-    ///
-    /// - `nodes`: `store`, `moving`, or the id of a lock cluster; `servers`: that cluster's addresses.
-    /// - `longest`: the longest lease in ms that can be out.
-    /// - `term`, `evicted`, `since`, while the store waits for such leases: the server that waits, its evictions so
-    ///   far, and its time in ms when the wait began.
-    /// - `move`: the name of the move that is under way.
+    /// The key of a store's ``LockChoice``, a hash of ``ChoiceField``.
     let choice: RedisArgument
 
     /// The channel on which a release is announced.
@@ -120,4 +105,17 @@ package final class LockKeys: Sendable {
     func appendAnnouncement(of name: LockName, to arguments: inout RedisArguments) {
         arguments.append(channelHead, name.text)
     }
+
+    /// The keys that scripts derive from those that they are given.
+    static let luaNames: LuaNames = .macros([
+        "key.line": "@1 .. \(LuaNames.quoted(lineSuffix))",
+        "key.ends": "@1 .. \(LuaNames.quoted(endsSuffix))",
+        "key.reservation": "@1 .. \(LuaNames.quoted(reservationSuffix))",
+        "key.version": "$nodeKey .. \(LuaNames.quoted(versionInfix)) .. @1",
+        "key.epoch": "$nodeKey .. \(LuaNames.quoted(epochSuffix))",
+        // It exists while the node has any line, so that a call for many locks need not look for each line.
+        "key.anyLine": "$nodeKey .. ':lines'",
+        // A standing request is kept under the text of its ticket, without the first letter.
+        "key.standing": "string.sub(@1, 2)",
+    ])
 }

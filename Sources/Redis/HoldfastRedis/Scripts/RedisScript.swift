@@ -15,6 +15,8 @@ public final class RedisScript: Sendable {
     package let feature: String
     /// Whether the script relies on the server's run id. A user who may not call INFO is refused then.
     package let needsRunID: Bool
+    /// How it was written and assembled; nil for plain Lua.
+    package let assembly: LuaFragment?
     private let knownDigest = Mutex<(text: String, bytes: [UInt8])?>(nil)
     /// Whether a client loads the script with each connection.
     private let isPreloaded: Atomic<Bool> = Atomic(false)
@@ -27,13 +29,17 @@ public final class RedisScript: Sendable {
         minimumVersion = "5.0"
         feature = name
         needsRunID = false
+        assembly = nil
     }
 
     package init(
-        name: String, minimumVersion: String = "5.0", feature: String? = nil, needsRunID: Bool = false, _ source: String
+        name: String, minimumVersion: String = "5.0", feature: String? = nil, needsRunID: Bool = false,
+        names: LuaNames = .none, file: String = #fileID, line: Int = #line, _ text: LuaText
     ) {
+        let whole = LuaFragment(names: names, file: file, line: line, text)
         self.name = name
-        self.source = source
+        assembly = whole
+        source = whole.source
         self.minimumVersion = minimumVersion
         self.feature = feature ?? name
         self.needsRunID = needsRunID

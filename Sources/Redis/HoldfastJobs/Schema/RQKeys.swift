@@ -20,38 +20,38 @@ public struct RQKeys: Sendable, Hashable {
 
     init(unchecked prefix: String) { self.prefix = prefix }
 
-    public var queues: String { "\(prefix):queues" }
-    public var workers: String { "\(prefix):workers" }
-    public var suspended: String { "\(prefix):suspended" }
+    /// A key, with a name for each `*`. With fewer names, it is the beginning of such keys.
+    package func key(_ key: JobKey, _ names: String...) -> String { prefix + key.text(names) }
+
+    public var queues: String { key(.queues) }
+    public var workers: String { key(.workers) }
+    public var suspended: String { key(.suspended) }
 
     /// Holdfast's own: exists while a queue is paused.
-    public func paused(_ name: QueueName) -> String { "\(prefix):paused:\(name)" }
+    public func paused(_ name: QueueName) -> String { key(.paused, name.text) }
     /// The channel on which a worker receives RQ's commands.
-    public func pubsub(_ worker: String) -> String { "\(prefix):pubsub:\(worker)" }
+    public func pubsub(_ worker: String) -> String { key(.pubsub, worker) }
 
-    public var groups: String { "\(prefix):groups" }
+    public var groups: String { key(.groups) }
     /// Holdfast's own: the job that has each unique key.
-    var unique: String { "\(prefix):hf:unique" }
+    var unique: String { key(.unique) }
 
     /// Holdfast's own: how many ended jobs a queue keeps.
-    func retained(_ name: QueueName) -> String { "\(prefix):hf:keep:\(name)" }
-    public func group(_ name: GroupName) -> String { "\(prefix):group:\(name)" }
-    public func queue(_ name: QueueName) -> String { "\(prefix):queue:\(name)" }
-    public func job(_ id: JobID) -> String { "\(prefix):job:\(id)" }
-    public func results(_ id: JobID) -> String { "\(prefix):results:\(id)" }
-    /// The executions of a job. The score is the second after which RQ's maintenance gives the execution up.
-    func executions(_ id: JobID) -> String { "\(prefix):executions:\(id)" }
-    public func worker(_ name: String) -> String { "\(prefix):worker:\(name)" }
+    func retained(_ name: QueueName) -> String { key(.retained, name.text) }
+    public func group(_ name: GroupName) -> String { key(.group, name.text) }
+    public func queue(_ name: QueueName) -> String { key(.queue, name.text) }
+    public func job(_ id: JobID) -> String { key(.job, id.text) }
+    public func results(_ id: JobID) -> String { key(.results, id.text) }
+    func executions(_ id: JobID) -> String { key(.executions, id.text) }
+    public func worker(_ name: String) -> String { key(.worker, name) }
     /// Holdfast's own: the executions that a worker has claimed, as `job:execution`. RQ's set has those that were
     /// renewed.
-    public func claims(_ worker: String) -> String { "\(prefix):claims:\(worker)" }
-    public func workers(of queue: QueueName) -> String { "\(prefix):workers:\(queue)" }
-    /// The record of a worker has this field if its release follows the switches and caps of effects.
-    package static let controlsField: String = "hf_controls"
+    public func claims(_ worker: String) -> String { key(.claims, worker) }
+    public func workers(of queue: QueueName) -> String { key(.queueWorkers, queue.text) }
 
     /// The sorted set of a queue's jobs in one state.
     public func registry(_ registry: Registry, of queue: QueueName) -> String {
-        "\(prefix):\(registry.rawValue):\(queue)"
+        key(.registry, registry.rawValue, queue.text)
     }
 
     public enum Registry: String, Sendable, Hashable, CaseIterable {

@@ -1,0 +1,51 @@
+import HoldfastRedis
+
+/// The fields of a node's record, ``LockKeys/node``.
+enum NodeField: String, CaseIterable {
+    /// The ``ClusterDescriptor``, and the node's place in that cluster.
+    case cluster, nodes, index
+    case maximumTTL = "maximum_ttl"
+    /// A ``Vote``.
+    case vote
+    /// The run id of the incarnation in which the node was initialised.
+    case prepared
+    /// Whether the node synced every write when it was admitted.
+    case durable
+    /// On a node that is blank or has evicted keys: the run id, and the uptime in s, when that was noticed.
+    case blankRun = "blank_run"
+    case blankSince = "blank_since"
+    /// The server's own name when it was admitted.
+    case server
+    /// On a store: the primary that it had replaced, and its evictions, when it was admitted.
+    case promoted, evicted
+}
+
+/// The fields of a store's ``LockChoice``, ``LockKeys/choice``.
+enum ChoiceField: String, CaseIterable {
+    /// A ``ChoiceWord``, or the id of a lock cluster.
+    case nodes
+    /// That cluster's addresses.
+    case servers
+    /// The longest lease in ms that can be out.
+    case longest
+    /// While the store waits for such leases: the server that waits, its evictions so far, and its time in ms when the
+    /// wait began.
+    case term, evicted, since
+    /// The name of the move that is under way.
+    case move
+
+    var argument: RedisArgument { RedisArgument(rawValue) }
+}
+
+/// What ``ChoiceField/nodes`` says in place of a cluster's id.
+enum ChoiceWord: String, CaseIterable { case store, moving }
+
+/// The fields of the hash that says who has reserved a lock's next token; see ``LockScripts/reserve``.
+enum ReservationField: String, CaseIterable { case owner, token, run }
+
+/// The fields of a name's version, and of a node's epoch; see ``LockScripts/versions``.
+enum VersionField: String, CaseIterable { case stamp, by, since, floor }
+enum EpochField: String, CaseIterable { case run, epoch, clock }
+
+/// The list in which a node keeps a ``StandingRequest``.
+enum StandingRecord: String, ScriptParameter { case owner, counter, ttl, node, run }

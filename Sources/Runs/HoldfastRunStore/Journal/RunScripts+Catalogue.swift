@@ -1,0 +1,28 @@
+import HoldfastJobs
+package import HoldfastRedis
+
+extension RunScripts {
+    /// Every script of this module, for reviewers and for the linter.
+    package static let catalogue: [RedisScript] = [
+        AgentRuns.sendScript, RunStore.jumpScript, AgentRuns.recipientScript, ParkingScripts.park,
+        ParkingScripts.unpark, ParkingScripts.list, Effects.markScript, AgentRuns.voteScript, ArchiveGate.locate,
+        ArchiveGate.describe, CheckpointScripts.use, CheckpointScripts.schedule, CheckpointScripts.due,
+        CheckpointScripts.expire, CheckpointScripts.unlist, CheckpointScripts.export, CapLedgers.reserve,
+        CapLedgers.giveBack, CapLedgers.read, ControlScripts.confirm, ControlScripts.replace, ControlScripts.wake,
+        RunStore.scanScript, RunStore.replaceFieldsScript, RunStore.replaceEntriesScript, StoreCipher.record,
+        RunStore.forgetScript, RunIndexScript.update, create, append, decide, cancel, wake, reopen, remove,
+        RunStore.attachScript, RunStore.awaitClaimScript, RunStore.renewScript, RateLine.reserve, RateLine.leave,
+        RunConcurrency.admit, OwnerScripts.attach, OwnerScripts.handBack, OwnerScripts.countCrash,
+        OwnerScripts.leaveLine, OwnerScripts.evict, OwnerScripts.adopt, OwnerScripts.attendance, RouteScripts.announce,
+        RouteScripts.forward, RouteScripts.offer, RouteScripts.refuse, RunStore.abandonScript, RunStore.awaitScript,
+        SharedGates.enter, SharedGates.settle, SharedGates.request, SharedGates.leave, RunStore.markScript,
+        StreamScripts.append, StreamScripts.read,
+    ]
+}
+
+extension RedisScript {
+    /// A script of runs. It names the keys and the fields of jobs as the scripts of jobs do.
+    package convenience init(ofRuns name: String, file: String = #fileID, line: Int = #line, _ code: String) {
+        self.init(name: name, names: Lua.names, file: file, line: line, "\(code)")
+    }
+}
