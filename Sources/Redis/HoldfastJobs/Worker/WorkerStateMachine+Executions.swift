@@ -33,6 +33,7 @@ extension WorkerStateMachine {
     }
 
     private mutating func start(_ execution: Execution, on runner: HandlerRunner, _ now: Instant) -> Bool {
+        assert(entries[execution.id]?.isUnstarted == true, "an execution starts once, and only without an outcome")
         update(execution) { $0.handler = .running(runner, since: now) }
         runningCount += 1
         let lease = execution.lease.deadline
@@ -97,6 +98,7 @@ extension WorkerStateMachine {
 
     /// Adds an outcome that is to be recorded.
     mutating func complete(_ execution: Execution, _ outcome: Outcome, since: Instant, _ now: Instant) {
+        assert(entries[execution.id]?.recording == Entry.Recording.none, "an execution has one outcome")
         update(execution) { $0.recording = .pending }
         completions[execution.partition].append(
             Completion(

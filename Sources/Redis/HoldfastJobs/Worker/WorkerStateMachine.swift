@@ -33,6 +33,8 @@ struct WorkerStateMachine {
         /// When the worker stops waiting for a handler that was told to stop.
         var abandonAt: Instant?
         var needsRenewal = true
+
+        var isUnstarted: Bool { if case .notStarted = handler { recording == .none } else { false } }
     }
 
     /// The part of the configuration that decides the next step.
@@ -116,7 +118,15 @@ struct WorkerStateMachine {
 
     // MARK: - The next step
 
+    /// The checks take constant time, because a worker may have thousands of executions.
+    private func assertInvariants() {
+        assert(runningCount >= 0 && runningCount + prefetched.count <= entries.count, "each execution has an entry")
+        assert(takenCount <= limits.maximumJobs ?? .max, "a worker takes no more jobs than it may")
+        assert(phase == .working || prefetched.isEmpty, "a worker that ends has returned its prefetched jobs")
+    }
+
     mutating func step(_ now: Instant) -> Step {
+        assertInvariants()
         if limits.burst, isLastLookDue, entries.isEmpty, turns.areAllEmpty {
             isLastLookDue = false
             for partition in completions.indices { turns.expectJobs(in: partition) }
@@ -151,6 +161,8 @@ struct WorkerStateMachine {
     }
 
     private mutating func roundTrip(_ batch: [Completion], take: Int, to partition: Int, _ now: Instant) -> Step {
+        assert(take == 0 || phase == .working, "a worker that ends takes no job")
+        assert(batch.count <= Self.maximumBatch, "a round trip has a bounded number of outcomes")
         if take > 0 { isRefillDue = false }
         turns.roundTripBegan(in: partition, takes: take > 0, now)
         return .roundTrip(batch, take: take, partition: partition)

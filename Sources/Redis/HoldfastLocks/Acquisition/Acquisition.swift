@@ -86,6 +86,7 @@ struct Acquisition: Sendable {
     }
 
     mutating func receive(_ answer: Answer, from node: Int) -> Action {
+        defer { assertInvariants() }
         if case .granting = phase {
             // A node has one vote.
             guard case nil = outcomes[node] else { return .wait }
@@ -261,7 +262,23 @@ struct Acquisition: Sendable {
         return .ask(nodes: reserve)
     }
 
+    private func assertInvariants() {
+        assert(reserve.subtracting(initialReserve).isEmpty, "no node returns to the reserve")
+        switch phase {
+        case .granting:
+            assert(tally.granted + tally.refused == outcomes.count { $0 != nil }, "each node is counted once")
+            assert(tally.granted < quorum.majority, "a majority of grants ends the first phase")
+            assert(tally.refused <= quorum.tolerated, "an attempt fails when no majority is left")
+        case .confirming(let token):
+            assert(tally.granted >= quorum.majority && token == tally.largest, "the token is a majority's largest")
+            assert(storing(token).count < quorum.majority, "a token that a majority stores is issued")
+        case .decided: break
+        }
+    }
+
     private mutating func issue(_ token: FencingToken) -> Action {
+        assert(storing(token).count >= quorum.majority, "a token is issued only when a majority stores it")
+        assert(!isExpired, "an attempt issues nothing after its time is over")
         phase = .decided
         return .issued(token)
     }

@@ -222,6 +222,7 @@ package struct CallTable: Sendable {
     mutating func forgetCancellation() { cancellation = nil }
 
     mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails? = nil) {
+        defer { assertInvariants() }
         switch event {
         case .joined(let wanted, _): join(wanted)
         case .withdrawn(let place): change(place) { $0.isWithdrawn = true }
@@ -300,6 +301,16 @@ package struct CallTable: Sendable {
         }
     }
 
+    /// These hold after any entries, also those of a damaged journal. They look only at the ends of the open calls,
+    /// because a position may have thousands.
+    private func assertInvariants() {
+        assert(openIndexes.count <= current.count, "only calls of the last position are open")
+        assert(
+            (openIndexes.prefix(1) + openIndexes.suffix(1)).allSatisfy { isOpen(place($0)) },
+            "a call that has ended is not listed as open")
+        assert(fatal.map { caller == .model && !isOpen(place($0)) } ?? true, "only a model's ended call is fatal")
+    }
+
     private func isOpen(_ place: CallPlace) -> Bool {
         place.step == steps.count && current.indices.contains(place.index) && self[place.index].outcome == nil
     }
@@ -320,6 +331,7 @@ package struct CallTable: Sendable {
         guard isOpen(place) else { return }
         body(&steps[last][place.index])
         guard let outcome = self[place.index].outcome else { return }
+        assert(openIndexes.contains(place.index), "each call without an outcome is listed as open")
         openIndexes.firstIndex(of: place.index).map { _ = openIndexes.remove(at: $0) }
         // A step that is made again has its old arguments, and so still rests on the old reads.
         if case .succeeded = outcome { steps[last][place.index].basis = nil }

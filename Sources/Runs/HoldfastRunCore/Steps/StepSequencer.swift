@@ -316,6 +316,7 @@ package struct StepSequencer: Sendable {
     }
 
     private mutating func put(_ asked: Asked, at place: CallPlace) {
+        assert(placed[place] == nil, "a place has one request")
         (placed[place], places[asked.id]) = (asked, place)
         requests.steps.append((place, asked.order))
     }
@@ -333,7 +334,16 @@ package struct StepSequencer: Sendable {
         }
     }
 
+    /// These hold whatever the code sends, also if it uses the id of a request twice.
+    private func assertInvariants() {
+        assert(!isLive || recorded.count == 0, "new steps wait until the code has asked for all recorded ones")
+        assert(places.count <= placed.count, "each request with a place is kept under that place")
+        assert(end == nil || held.isEmpty, "code that has ended begins no step")
+        assert(turns[turns.count - 1] <= known - backlog.count, "the code knows only entries that were delivered")
+    }
+
     private mutating func drain() {
+        defer { assertInvariants() }
         while let item = backlog.first {
             switch item {
             case .results(let ended):
@@ -383,6 +393,7 @@ package struct StepSequencer: Sendable {
     private mutating func turn(isRecorded: Bool) -> CodeTurn {
         let entry: Int = known - backlog.count
         stall.discardInquiries()
+        assert(entry >= turns[turns.count - 1], "the code gets the history in its order")
         turns.append(isRecorded ? entry : turns[turns.count - 1])
         return CodeTurn(serial: turns.count - 1, entry: isRecorded ? entry : nil)
     }
