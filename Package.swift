@@ -165,11 +165,12 @@ add(
                 "HoldfastDigest", "HoldfastLocks", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", httpTypes,
                 hummingbird, nioCore,
             ]),
+        module("HoldfastJobSchema", ["HoldfastRedis"]),
         module(
             "HoldfastJobs",
             [
-                "CZlib", "HoldfastDigest", "HoldfastEncryption", "HoldfastHTTP", "HoldfastJSON", "HoldfastLocks",
-                "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", deque, log, metrics, tracing,
+                "CZlib", "HoldfastDigest", "HoldfastEncryption", "HoldfastHTTP", "HoldfastJSON", "HoldfastJobSchema",
+                "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", deque, log, metrics, tracing,
             ]),
         module("HoldfastPrograms", ["HoldfastJSON", "HoldfastJobs", "HoldfastProcess", "HoldfastRuntime"]),
         module("HoldfastServices", ["HoldfastJobs", "HoldfastLocks", "HoldfastRedis", serviceLifecycle]),
@@ -647,6 +648,16 @@ add(
             ]),
         tests("InsuranceClaimTests", ["HoldfastCluster", "HoldfastProcess", "InsuranceClaim"]),
     ])
+
+// These modules wait for people, processes and servers, so optimising them gains nothing that one can feel. It would
+// take minutes at the end of the build, while the other processors are idle.
+let unoptimised: Set<String> = [
+    "HoldfastAgentFiles", "HoldfastCelery", "HoldfastChaos", "HoldfastCluster", "HoldfastCommands",
+    "HoldfastCrashTesting", "HoldfastMCP", "HoldfastRaces",
+]
+for target in package.targets where unoptimised.contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-Onone"], .when(configuration: .release)))
+}
 
 // SwiftPM links all suites into one program. With only one of them, it builds only the modules that this one needs.
 if let suite = Context.environment["HOLDFAST_SUITE"] {

@@ -1,3 +1,4 @@
+@_exported public import HoldfastJobSchema
 // The rules of runs need these types without the rest of this module.
 @_exported public import struct HoldfastValues.JobID
 @_exported public import struct HoldfastValues.JobsError

@@ -21,7 +21,7 @@ public struct StoredCronEntry: Sendable, Hashable {
     let fields: [[String]]
 
     /// The call in RQ's JSON: function, instance, arguments, keywords.
-    package var payload: String { fields.first { $0[0] == JobRecord.Field.data.rawValue }?[1] ?? "" }
+    package var payload: String { fields.first { $0[0] == JobRecordField.data.rawValue }?[1] ?? "" }
 
     /// The form in which an entry is stored. All values are texts, so payloads are not compressed.
     struct Record: Codable {
@@ -57,8 +57,8 @@ public struct StoredCronEntry: Sendable, Hashable {
     static func json(_ entry: CronEntry) throws(JobsError) -> [UInt8] {
         let job = entry.job
         let own = [
-            [JobRecord.Field.data.rawValue, String(decoding: job.payload.json, as: UTF8.self)],
-            [JobRecord.Field.description.rawValue, job.description],
+            [JobRecordField.data.rawValue, String(decoding: job.payload.json, as: UTF8.self)],
+            [JobRecordField.description.rawValue, job.description],
         ]
         let fields = own + (try job.fields(queue: entry.queue)).map { [$0.name, $0.value] }
         return try JobPayload.encode(

@@ -20,8 +20,8 @@ public struct Callback: Sendable, Hashable, ExpressibleByStringLiteral {
         try JobPayload.validate(function: function)
         guard timeout > .zero else { throw JobsError(.invalid, "a callback's timeout must be longer than zero") }
         return [
-            JobField(kind + JobRecord.Field.callbackName, function),
-            JobField(kind + JobRecord.Field.callbackTimeout, String(timeout.secondsRoundedUp)),
+            JobField(kind + JobRecordField.callbackName, function),
+            JobField(kind + JobRecordField.callbackTimeout, String(timeout.secondsRoundedUp)),
         ]
     }
 }

@@ -73,7 +73,7 @@ public struct JobLimit: Sendable, Hashable {
     }
 
     /// Reads the limit in a job's record; nil if it has none.
-    init?(text: (JobRecord.Field) -> String?) {
+    init?(text: (JobRecordField) -> String?) {
         guard let key = text(.limit), !key.isEmpty,
             let concurrency = text(.concurrency).flatMap({ Int($0) })
         else { return nil }
@@ -82,7 +82,7 @@ public struct JobLimit: Sendable, Hashable {
 }
 
 extension JobLimit.Rate {
-    init?(text: (JobRecord.Field) -> String?) {
+    init?(text: (JobRecordField) -> String?) {
         guard let interval = text(.rateInterval).flatMap({ Double($0) }), interval > 0,
             interval.isFinite
         else { return nil }

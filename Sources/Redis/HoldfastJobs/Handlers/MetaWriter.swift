@@ -87,7 +87,7 @@ final class MetaWriter: Sendable {
         guard !entries.isEmpty else { return }
         let outcomes = try await client.pipeline(
             entries.map {
-                RedisCommand("HGET", RedisArgument(keys.key(.job, $0.address[1].text)), JobRecord.Field.meta.argument)
+                RedisCommand("HGET", RedisArgument(keys.key(.job, $0.address[1].text)), JobRecordField.meta.argument)
                     .idempotent
             })
         for (entry, outcome) in zip(entries, outcomes) { entry.base = try outcome.get().bytes ?? [] }

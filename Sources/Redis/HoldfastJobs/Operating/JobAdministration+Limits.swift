@@ -42,7 +42,7 @@ extension JobPartition {
         guard let parts = reply.array, parts.count == 6, let key = parts[0].text, let allowed = parts[4].integer,
             let waiting = parts[5].integer
         else { return nil }
-        let names: [JobRecord.Field: Int] = [.rateInterval: 2, .rateBurst: 3]
+        let names: [JobRecordField: Int] = [.rateInterval: 2, .rateBurst: 3]
         let rate = JobLimit.Rate { name in names[name].flatMap { parts[$0].text } }
         let concurrency = parts[1].text.flatMap { Int($0) } ?? 0
         return LimitUse(

@@ -39,7 +39,7 @@ extension JobPartition {
         var queues: [String: Set<String>] = [:]
         lost.isComplete = try await client.scan(prefix: prefix, until: deadline) { records throws(RedisError) in
             let replies: [Result<RedisReply, RedisError>] = try await client.pipeline(
-                records.map { JobRecord.Field.query([.status, .origin], of: RedisArgument($0)) })
+                records.map { JobRecordField.query([.status, .origin], of: RedisArgument($0)) })
             var suspects: [RedisArgument] = []
             for (record, reply) in zip(records, replies) {
                 // The sets of a job's dependents and dependencies have the same prefix.

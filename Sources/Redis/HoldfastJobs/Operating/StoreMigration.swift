@@ -119,7 +119,7 @@ public struct StoreMigration: Sendable {
             } else if rest.starts(with: RunKey.infix.utf8.dropFirst()) {
                 runs.append(RedisCommand("HMGET", RedisArgument(key), "thread"))
             } else if rest.starts(with: "job:".utf8) {
-                jobs.append(JobRecord.Field.query([.limit, .uniqueKey], of: RedisArgument(key)))
+                jobs.append(JobRecordField.query([.limit, .uniqueKey], of: RedisArgument(key)))
             } else if rest.elementsEqual("hf:cron".utf8) {
                 let entries: [RedisReply] = try await source.send(RedisCommand("HVALS", RedisArgument(key))).array ?? []
                 jobKeys += entries.compactMap(\.text).flatMap(Self.keys(ofCronEntry:))

@@ -8,5 +8,5 @@ struct JobField: Hashable {
         self.value = value
     }
 
-    init(_ field: JobRecord.Field, _ value: String) { self.init(field.rawValue, value) }
+    init(_ field: JobRecordField, _ value: String) { self.init(field.rawValue, value) }
 }

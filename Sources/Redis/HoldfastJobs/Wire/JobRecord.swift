@@ -68,8 +68,8 @@ extension JobRecord {
     /// - Throws: ``JobsError`` with `noSuchJob` if `data` is missing, as in RQ, and `unreadable` for an unknown status
     ///   or an invalid queue name.
     init(id: JobID, fields: [String: [UInt8]], queue fallback: QueueName? = nil) throws(JobsError) {
-        func text(_ name: Field) -> String? { fields[job: name].map { String(decoding: $0, as: UTF8.self) } }
-        func time(_ name: Field) -> WallTime? { text(name).flatMap(RQTime.parse) }
+        func text(_ name: JobRecordField) -> String? { fields[job: name].map { String(decoding: $0, as: UTF8.self) } }
+        func time(_ name: JobRecordField) -> WallTime? { text(name).flatMap(RQTime.parse) }
         guard let data = fields[job: .data] else { throw JobsError(.noSuchJob, "there is no job \(id)") }
         let statusText = text(.status) ?? JobStatus.created.rawValue
         guard let status = JobStatus(rawValue: statusText) else {

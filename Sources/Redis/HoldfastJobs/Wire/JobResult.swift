@@ -55,7 +55,7 @@ public struct JobResult: Sendable, Hashable, Codable {
 
     /// Reads a stream entry's id and fields.
     init(jobID: JobID, entry: String, fields: [String: [UInt8]]) throws(JobsError) {
-        func text(_ name: Field) -> String? { fields[name.rawValue].map { String(decoding: $0, as: UTF8.self) } }
+        func text(_ name: ResultField) -> String? { fields[name.rawValue].map { String(decoding: $0, as: UTF8.self) } }
         guard let number = text(.type).flatMap({ Int($0) }), let outcome = Outcome(rawValue: number) else {
             throw JobsError(.unreadable, "the job \(jobID) has a result of an unknown type")
         }

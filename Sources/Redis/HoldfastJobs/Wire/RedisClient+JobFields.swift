@@ -3,13 +3,13 @@ import HoldfastRedis
 extension RedisClient {
     /// Reads some fields of jobs in one round trip, without their arguments, which may have megabytes.
     /// - Returns: the values for each job; nil for a job that does not exist.
-    func fields(_ names: [JobRecord.Field], of jobs: [JobID], _ keys: RQKeys) async throws(RedisError)
+    func fields(_ names: [JobRecordField], of jobs: [JobID], _ keys: RQKeys) async throws(RedisError)
         -> [[RedisReply]?]
     {
         if jobs.isEmpty { return [] }
         let commands = jobs.flatMap { job in
             let key = RedisArgument(keys.job(job))
-            return [RedisCommand("HEXISTS", key, JobRecord.Field.data.argument), JobRecord.Field.query(names, of: key)]
+            return [RedisCommand("HEXISTS", key, JobRecordField.data.argument), JobRecordField.query(names, of: key)]
         }
         let replies = try await pipeline(commands.map(\.idempotent)).map { (reply) throws(RedisError) in try reply.get()
         }

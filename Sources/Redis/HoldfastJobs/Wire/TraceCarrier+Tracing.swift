@@ -3,7 +3,7 @@ import HoldfastValues
 package import Tracing
 
 extension TraceCarrier {
-    static let field = JobRecord.Field.trace.rawValue
+    static let field = JobRecordField.trace.rawValue
     /// Longer fields are ignored. `tracestate` alone may have 512 bytes.
     static let maximumBytes = 8192
 

@@ -98,7 +98,7 @@ extension WorkerStateMachine {
 
     /// Adds an outcome that is to be recorded.
     mutating func complete(_ execution: Execution, _ outcome: Outcome, since: Instant, _ now: Instant) {
-        assert(entries[execution.id]?.recording == Entry.Recording.none, "an execution has one outcome")
+        assert(entries[execution.id].map { $0.recording == .none } ?? true, "an execution has one outcome")
         update(execution) { $0.recording = .pending }
         completions[execution.partition].append(
             Completion(

@@ -1,5 +1,3 @@
-import Glibc
-
 /// Replaces the ``LuaNames`` in a text. It works on bytes, because each process assembles its scripts when it starts.
 struct LuaExpander {
     struct Failure: Error, Equatable { var description: String }
@@ -118,10 +116,10 @@ extension ArraySlice<UInt8> {
     /// Without optimisation, `firstIndex(of:)` would slow down each start.
     fileprivate func index(of character: Unicode.Scalar) -> Int? {
         withUnsafeBytes { bytes in
-            guard let base = bytes.baseAddress, let found = memchr(base, Int32(character.value), bytes.count) else {
-                return nil
-            }
-            return startIndex + base.distance(to: found)
+            let wanted = UInt8(ascii: character)
+            var offset = 0
+            while offset < bytes.count, bytes[offset] != wanted { offset += 1 }
+            return offset < bytes.count ? startIndex + offset : nil
         }
     }
 

@@ -35,7 +35,7 @@ extension AgentRuns {
             return nil
         }
         let status = try await part.send(
-            RedisCommand("HGET", RedisArgument(part.keys.key(.job, job)), JobRecord.Field.status.argument))
+            RedisCommand("HGET", RedisArgument(part.keys.key(.job, job)), JobRecordField.status.argument))
         return status.text == JobStatus.failed.rawValue ? job : nil
     }
 

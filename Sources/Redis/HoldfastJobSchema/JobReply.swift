@@ -1,7 +1,7 @@
-import HoldfastRedis
+package import HoldfastRedis
 
 /// The words with which the scripts of jobs answer. The comment of each script says what they mean there.
-enum JobReply: String, CaseIterable {
+package enum JobReply: String, CaseIterable {
     /// To a producer.
     case ok, live, lost, guarded
     /// About the outcome of an execution.
@@ -12,7 +12,7 @@ enum JobReply: String, CaseIterable {
     case enqueued, taken, moved
 
     /// Nil for anything else, such as a job's status.
-    init?(_ reply: RedisReply?) {
+    package init?(_ reply: RedisReply?) {
         guard let text = reply?.text else { return nil }
         self.init(rawValue: text)
     }

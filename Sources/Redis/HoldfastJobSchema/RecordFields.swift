@@ -1,25 +1,23 @@
 package import HoldfastRedis
 
-extension JobResult {
-    /// The fields of an entry in a job's stream of results.
-    enum Field: String, CaseIterable {
-        /// A ``JobResult/Outcome``.
-        case type
-        case worker = "worker_name"
-        /// In base64.
-        case value = "return_value"
-        /// In base64 of zlib.
-        case failure = "exc_string"
-        /// 1 if the function has failed without an effect.
-        case refused = "hf_refused"
-        case execution = "execution_id"
-        case startedAt = "execution_started_at"
-        case endedAt = "execution_ended_at"
-    }
+/// The fields of an entry in a job's stream of results.
+package enum ResultField: String, CaseIterable {
+    /// A `JobResult.Outcome`.
+    case type
+    case worker = "worker_name"
+    /// In base64.
+    case value = "return_value"
+    /// In base64 of zlib.
+    case failure = "exc_string"
+    /// 1 if the function has failed without an effect.
+    case refused = "hf_refused"
+    case execution = "execution_id"
+    case startedAt = "execution_started_at"
+    case endedAt = "execution_ended_at"
 }
 
 /// The fields of RQ's record of an execution.
-enum ExecutionField: String, CaseIterable {
+package enum ExecutionField: String, CaseIterable {
     case id
     case job = "job_id"
     case createdAt = "created_at"
@@ -48,7 +46,7 @@ package enum WorkerField: String, CaseIterable {
 }
 
 /// The fields of a limit's record.
-enum LimitField: String, CaseIterable {
+package enum LimitField: String, CaseIterable {
     case concurrency
     case interval = "hf_interval"
     case burst = "hf_burst"

@@ -1,16 +1,16 @@
-import HoldfastRedis
+package import HoldfastRedis
 
-/// The Redis keys of jobs, behind the prefix of ``RQKeys``. Each `*` stands for a name. The keys with `hf` are
-/// Holdfast's own, and so are `paused` and `claims`. ``RQKeys/Registry`` has the sorted sets of a queue.
+/// The Redis keys of jobs, behind the prefix of `RQKeys`. Each `*` stands for a name. The keys with `hf` are
+/// Holdfast's own, and so are `paused` and `claims`. `RQKeys.Registry` has the sorted sets of a queue.
 ///
 /// Keys may be added. None may change, because RQ and the workers of earlier releases use them.
 package enum JobKey: String, Sendable, CaseIterable {
-    /// A hash of ``JobRecord/Field``.
+    /// A hash of ``JobRecordField``.
     case job = ":job:*"
     /// The sets of the jobs that wait for a job, and of those for which it waits.
     case dependents = ":job:*:dependents"
     case dependencies = ":job::*:dependencies"
-    /// A stream of ``JobResult/Field``.
+    /// A stream of ``ResultField``.
     case results = ":results:*"
     /// The executions of a job. The score is the second after which RQ's maintenance gives the execution up.
     case executions = ":executions:*"
@@ -30,7 +30,7 @@ package enum JobKey: String, Sendable, CaseIterable {
     case schedulerLock = ":scheduler-lock:*"
     /// The list on which the idle workers of a queue wait.
     case bell = ":hf:bell:*"
-    /// The last job of each name in a queue; see ``Lua/takeTurn``.
+    /// The last job of each name in a queue; see `Lua.takeTurn`.
     case turns = ":hf:turns:*"
     /// How many ended jobs a queue keeps, by their status; and for a status and a queue, these jobs.
     case retained = ":hf:keep:*"
@@ -48,7 +48,7 @@ package enum JobKey: String, Sendable, CaseIterable {
     case completed = ":completed:*"
     /// The channel on which a worker receives RQ's commands.
     case pubsub = ":pubsub:*"
-    /// See ``Lua/suspects``.
+    /// See `Lua.suspects`.
     case suspect = ":hf:suspect:*"
     case postponed = ":hf:postponed:*"
 
@@ -58,24 +58,24 @@ package enum JobKey: String, Sendable, CaseIterable {
     case unique = ":hf:unique"
     /// The functions that only guarded producers may enqueue.
     case guarded = ":hf:guarded"
-    /// For a kind and an id; see ``IDReservation``.
+    /// For a kind and an id; see `IDReservation`.
     case reserved = ":hf:reserved:*:*"
 
-    /// See ``Lua/limits``. `limit` is a hash of ``LimitField``.
+    /// See `Lua.limits`. `limit` is a hash of ``LimitField``.
     case limits = ":rl-keys"
     case limit = ":rl:*"
     case allowed = ":rl:*:allowed"
     case rateLimited = ":rl:*:rate_limited"
     case bucket = ":hf:due:*"
-    /// It exists for a while after a round of ``JobScripts/refill`` has begun.
+    /// It exists for a while after a round of `JobScripts.refill` has begun.
     case refill = ":hf:refill"
 
-    /// See ``JobScripts/stage``.
+    /// See `JobScripts.stage`.
     case batch = ":hf:batch:*"
     case staged = ":hf:staged"
     case batches = ":hf:batches"
 
-    /// The entries of dependents that were put aside, and those of one failed job; see ``Lua/wake``.
+    /// The entries of dependents that were put aside, and those of one failed job; see `Lua.wake`.
     case wakes = ":hf:wakes"
     case jobWakes = ":hf:wakes:*"
     /// For such an entry, its dependents, and the count of those that were worked off.
@@ -90,14 +90,14 @@ package enum JobKey: String, Sendable, CaseIterable {
     case cronJobs = ":cron_jobs"
     case cronHistory = ":cron_job:*:jobs"
 
-    /// See ``Lua/passMemoryLimit``. Scripts delete `nothing` to find out whether they may write.
+    /// See `Lua.passMemoryLimit`. Scripts delete `nothing` to find out whether they may write.
     case full = ":hf:full"
     case nothing = ":hf:nothing"
-    /// The microseconds that a ``TestClock`` has skipped.
+    /// The microseconds that a `TestClock` has skipped.
     case skipped = ":hf:skipped"
 
     /// The key behind the prefix. Without a name for a `*`, it ends there, as the beginning of such keys.
-    func text(_ names: [String]) -> String {
+    package func text(_ names: [String]) -> String {
         let parts = rawValue.utf8.split(separator: UInt8(ascii: "*"), omittingEmptySubsequences: false)
         var text = String(Substring(parts[0]))
         for (name, part) in zip(names, parts.dropFirst()) { text += name + Substring(part) }
@@ -113,9 +113,8 @@ package enum JobKey: String, Sendable, CaseIterable {
     /// | `$head.job`, to compute it once for many keys | `':job:'` |
     /// | `$tail.dependents`, to append it to a key at hand | `':dependents'` |
     /// | `$registry.wip` | `'wip'` |
-    static let luaNames: LuaNames = {
-        let registries = RQKeys.Registry.allCases.map(\.rawValue) + [String(ready.text([]).dropFirst().dropLast())]
-        let own = allCases.map { ("\($0)", $0.rawValue) } + RQKeys.Registry.allCases.map { ($0.rawValue, $0.pattern) }
+    package static func luaNames(registries: [String]) -> LuaNames {
+        let own = allCases.map { ("\($0)", $0.rawValue) } + registries.map { ($0, registry.text([$0, "*"])) }
         let patterns = Dictionary(uniqueKeysWithValues: own)
         let keys = LuaNames.group("key") { name, values in
             patterns[name].flatMap { lua($0[...], values) }.map { "P .. " + $0 }
@@ -123,9 +122,9 @@ package enum JobKey: String, Sendable, CaseIterable {
         let bare = LuaNames.group("bare") { name, values in patterns[name].flatMap { lua($0.dropFirst(), values) } }
         let heads = LuaNames.group("head") { name, _ in patterns[name].map { "'\($0.prefix { $0 != "*" })'" } }
         let tails = LuaNames.group("tail") { name, _ in patterns[name]?.split(separator: ":").last.map { "':\($0)'" } }
-        let names = Dictionary(uniqueKeysWithValues: registries.map { ($0, LuaNames.quoted($0)) })
+        let names = Dictionary(uniqueKeysWithValues: (registries + ["\(ready)"]).map { ($0, LuaNames.quoted($0)) })
         return keys + bare + heads + tails + .constants("registry", names)
-    }()
+    }
 
     /// Nil unless there is one expression for each `*`.
     private static func lua(_ pattern: Substring, _ expressions: [String]) -> String? {
@@ -137,8 +136,4 @@ package enum JobKey: String, Sendable, CaseIterable {
         }
         return code
     }
-}
-
-extension RQKeys.Registry {
-    fileprivate var pattern: String { JobKey.registry.text([rawValue, "*"]) }
 }

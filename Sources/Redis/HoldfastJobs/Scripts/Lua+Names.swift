@@ -3,8 +3,9 @@ package import HoldfastRedis
 extension Lua {
     /// The keys, fields, statuses and replies that every script of jobs may use.
     package static let names: LuaNames = [
-        JobKey.luaNames, JobRecord.Field.luaNames, .cases("status", of: JobStatus.self),
-        .cases("reply", of: JobReply.self), .cases("resultField", of: JobResult.Field.self),
+        JobKey.luaNames(registries: RQKeys.Registry.allCases.map(\.rawValue)), JobRecordField.luaNames,
+        .cases("status", of: JobStatus.self),
+        .cases("reply", of: JobReply.self), .cases("resultField", of: ResultField.self),
         .cases("executionField", of: ExecutionField.self), .cases("workerField", of: WorkerField.self),
         .cases("limitField", of: LimitField.self), .constants("resultType", resultTypes),
         .macros(["prefix": "ARGV[1]", "isCluster": "KEYS[1]"]), .list("page", of: "page", ["cursor", "members"]),
