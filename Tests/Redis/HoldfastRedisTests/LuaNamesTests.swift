@@ -12,7 +12,7 @@ import Testing
 
     private static let names: LuaNames =
         .cases("field", of: Field.self) + .cases("code", of: Code.self) + Call.names(from: 2)
-        + Call.names("each", from: 0) + .macros(["pair": "{@2, @1, $code.late}"])
+        + Call.names("each", from: 0) + .macros(["pair": "{@2, @1, '@', $code.late}"]) + .notes(["arg.ttl": "In ms."])
 
     private func expand(_ code: String) throws(LuaExpander.Failure) -> String {
         var expander = LuaExpander(Self.names)
@@ -23,7 +23,7 @@ import Testing
         ("call($field.token, $code.late)", "call('hf_token', -1)"),
         ("$arg.ttl, $arg.owner(at), $#arg.ttl, $#arg.rest, $#arg", "ARGV[3], ARGV[at + 2], 3, 4, 2"),
         ("$each.owner(at) .. $each.ttl(at)", "ARGV[at] .. ARGV[at + 1]"),
-        ("$pair(f(a, b), $arg.ttl)", "{ARGV[3], f(a, b), -1}"),
+        ("$pair(f(a, b), $arg.ttl)", "{ARGV[3], f(a, b), '@', -1}"),
         ("get($list(it: $field.data,\n  $field.token)) $it.token $#it.data", "get('data',\n  'hf_token') it[2] 1"),
         (
             "$list(it: $field.data, $field.token) $list(it: $field.token) $it.token",
@@ -52,7 +52,8 @@ import Testing
         #expect(script.source == "local ttl = ARGV[3]\nlocal low\ndo\n  low = ttl\nreturn low\nend")
         #expect(
             ScriptListing.text(of: script) == """
-                -- The script s of C:3. Each $name is replaced before the server gets it.
+                -- The script s of C:3.
+                \(ScriptListing.preface)
                 -- A:1
                 --   defines ttl
                 local ttl = $arg.ttl
@@ -67,6 +68,7 @@ import Testing
 
                 -- The names in A:1:
                 --   $arg.ttl = ARGV[3]
+                --       In ms.
                 """)
     }
 }

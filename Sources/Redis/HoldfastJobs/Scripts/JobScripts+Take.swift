@@ -14,8 +14,19 @@ extension JobScripts {
     private static let takeNames: LuaNames = [
         Lua.names(with: Take.self), TakeHead.names("out", of: "out", from: 1), .cases("more", of: TakeMore.self),
         TakeTerms.names("rest", of: "rest", from: 1),
-        // Python writes this field into every record, also without a callback.
-        .macros(["isSavedByPython": "$known.successCallback"]),
+        .macros([
+            "isSavedByPython": "$known.successCallback", "isPrintable": "string.find(@1, '^%C+$')",
+            "suspension": "pauses[1]", "pauseOf": "pauses[@1 - $($#arg.rest - 2)]",
+            "parentOfSubqueue": "string.match(@1, '^(.+)\(QueueName.subqueueMark)')",
+            "parentOfLane": "string.match(@1, '^(.+)\(QueueName.laneMark)%x+$')",
+            "mostSkipped": "1000", "mostBytes": "\(maximumTakenBytes)",
+            "defaultResultTTL": LuaNames.quoted(Execution.Terms.usualKeep),
+        ]),
+        .notes([
+            "isSavedByPython": "Python writes this field into every record, also without a callback.",
+            "pauseOf": "The key that pauses the queue at this position of ARGV.",
+            "key.retained": "It exists if the queue keeps only a number of ended jobs, and so must count them.",
+        ]),
     ].reduce(.none, +)
 
     /// Takes jobs from an ordered list of queues, and claims them for a worker in the same step.
@@ -60,15 +71,15 @@ extension JobScripts {
             local worker, lease, margin, want = $arg.worker, tonumber($arg.lease) / 1000, tonumber($arg.margin), $
               tonumber($arg.most)
             local closed, pauses = {}, { $key.suspended }
-            for at = $#arg.rest, #ARGV do pauses[at - $($#arg.rest - 2)] = $key.paused(ARGV[at]) end
+            for at = $#arg.rest, #ARGV do $pauseOf(at) = $key.paused(ARGV[at]) end
             local waking, batches = $key.wakes, $key.batches
             local postponed = $key.postponed(worker)
             local some = call('EXISTS', waking, batches, postponed, $key.full, unpack(pauses)) > 0
             if some then
-              if call('EXISTS', pauses[1]) == 1 then return { '*', 0, STAMP, '', $more.nothing } end
+              if call('EXISTS', $suspension) == 1 then return { '*', 0, STAMP, '', $more.nothing } end
               for at = $#arg.rest, #ARGV do
-                local parent = string.match(ARGV[at], '^(.+)\(QueueName.subqueueMark)') or ARGV[at]
-                if call('EXISTS', pauses[at - $($#arg.rest - 2)], $key.paused(parent)) > 0 then
+                local parent = $parentOfSubqueue(ARGV[at]) or ARGV[at]
+                if call('EXISTS', $pauseOf(at), $key.paused(parent)) > 0 then
                   closed[#closed + 1] = ARGV[at]
                   closed[ARGV[at]] = true
                 end
@@ -85,7 +96,7 @@ extension JobScripts {
             \(Lua.suspects)
             if some then recallSuspect() end
             local function look(queue, job, isLane)
-              if seen[job] or not string.find(job, '^%C+$') then return nil end
+              if seen[job] or not $isPrintable(job) then return nil end
               if isLane and not call('ZSCORE', $key.scheduled(queue), job) then return nil end
               seen[job] = true
               local known = redis.pcall('HMGET', records .. job, $list(known: $field.data, $field.status, $
@@ -154,7 +165,7 @@ extension JobScripts {
                 enrol(job, execution, worker, STAMP, tonumber(score), live)
                 call('EXPIRE', $key.workerExecutions(worker), live + 60)
               end
-              local keep = $known.resultTTL or '500'
+              local keep = $known.resultTTL or $defaultResultTTL
               if keep ~= usualKeep then keep = span(keep, '') end
               local follows = ($known.successCallback and $known.successCallback ~= '') or $known.webhooks $
                 or ($known.repeatsLeft and $known.repeatsLeft ~= '0')
@@ -172,9 +183,9 @@ extension JobScripts {
               filled = filled + 4
             end
             for at = $#arg.rest, #ARGV do
-              local parent = string.match(ARGV[at], '^(.+)\(QueueName.laneMark)%x+$')
+              local parent = $parentOfLane(ARGV[at])
               local queue, list = parent or ARGV[at], $key.queue(ARGV[at])
-              while taken < want and skipped < 1000 and not closed[queue] and not full do
+              while taken < want and skipped < $mostSkipped and not closed[queue] and not full do
                 local ids = call('LRANGE', list, 0, want - taken - 1)
                 if not ids or #ids == 0 then break end
                 local jobs, knowns, executions, members, scores, deadlines = {}, {}, {}, {}, {}, {}
@@ -183,7 +194,7 @@ extension JobScripts {
                   local known = look(queue, job, parent)
                   if known then
                     bytes = bytes + #$known.data
-                    full = bytes > \(maximumTakenBytes) and taken + n > 0
+                    full = bytes > $mostBytes and taken + n > 0
                     if full then
                       passed = index - 1
                       break
@@ -222,7 +233,7 @@ extension JobScripts {
               end
             end
             $out.closed, $out.skipped, $out.time, $out.trouble = table.concat(closed, ','), skipped, STAMP, trouble
-            $out.more = (taken >= want or full or skipped >= 1000) and $more.jobs or $more.nothing
+            $out.more = (taken >= want or full or skipped >= $mostSkipped) and $more.jobs or $more.nothing
             -- The jobs that this worker leaves wake the next one.
             for at = $#arg.rest, $out.more == $more.jobs and #ARGV or 0 do
               local queue = ARGV[at]

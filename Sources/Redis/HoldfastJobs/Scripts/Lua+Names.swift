@@ -8,7 +8,13 @@ extension Lua {
         .cases("reply", of: JobReply.self), .cases("resultField", of: ResultField.self),
         .cases("executionField", of: ExecutionField.self), .cases("workerField", of: WorkerField.self),
         .cases("limitField", of: LimitField.self), .constants("resultType", resultTypes),
-        .macros(["prefix": "ARGV[1]", "isCluster": "KEYS[1]"]), .list("page", of: "page", ["cursor", "members"]),
+        .macros(["prefix": "ARGV[1]", "isCluster": "KEYS[1]", "isNegative": "string.byte(@1) == \(UInt8(ascii: "-"))"]),
+        .notes([
+            "isCluster": "Only a client of a Redis Cluster declares a key.",
+            "field.startedAt": "Empty until the job starts, also if Python has used an ended job's id again.",
+            "field.suspect": "1 if the job has seen several workers die. A worker runs one such job at a time.",
+        ]),
+        .list("page", of: "page", ["cursor", "members"]),
         .list("arg", of: "ARGV", from: 2, []),
     ].reduce(.none, +)
 

@@ -8,7 +8,7 @@ extension Lua {
         """
         local function span(text, otherwise)
           if not string.find(text, '^%-?%d+$') then return otherwise end
-          return #text <= 10 and tonumber(text) or string.byte(text) == 45 and -1 or 9999999999
+          return #text <= 10 and tonumber(text) or $isNegative(text) and -1 or 9999999999
         end
 
         """)

@@ -44,9 +44,10 @@ extension Lua {
         local function isTaken()
           if hasSuspect then return true end
           local job = call('GET', $key.suspect(worker))
-          local known = job and call('HMGET', records .. job, $list(known: $field.crashes, $field.status, $
+          local known = job and call('HMGET', records .. job, $list(last: $field.crashes, $field.status, $
             $field.worker))
-          return known and $known.crashes and $known.status == $status.started and $known.worker == worker
+          return known and known[$#last.crashes] and known[$#last.status] == $status.started $
+            and known[$#last.worker] == worker
         end
         local function postponesSuspect(queue, job)
           if field(records .. job, $field.suspect) ~= '1' then return false end

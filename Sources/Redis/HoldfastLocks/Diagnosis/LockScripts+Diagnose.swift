@@ -60,7 +60,7 @@ extension LockScripts {
                 local kind, fault = redis.call('TYPE', key).ok, nil
                 if isLock then locks = locks + 1 else counters = counters + 1 end
                 -- Readers of a shared lock are a sorted set.
-                local fits = kind == 'string' or isLock and kind == 'zset'
+                local fits = kind == 'string' or isLock and kind == $readersType
                 if not fits and kind ~= 'none' then fault = 'a ' .. kind end
                 if fits then
                     local left = redis.call('PTTL', key)

@@ -47,7 +47,7 @@ extension LockScripts {
         """
         \(checkVote)
         \(now)
-        local own, isReader = $arg.ticket, $isReader($arg.ticket)
+        local own, isReader = $arg.ticket, $isReadersTicket($arg.ticket)
         redis.set_repl(redis.REPL_NONE)
         redis.call('SET', $key.anyLine, '', 'PX', $arg.lifetime)
         if $arg.rankKey ~= '' then redis.call('SET', $arg.rankKey, $arg.rank, 'PX', $arg.rankLifetime) end
@@ -69,7 +69,7 @@ extension LockScripts {
             local lock = $lock(place)
             \(findEarlier)
             local kind, obstacle = redis.call('TYPE', lock).ok, earlier and {$reply.notItsTurn, earlier}
-            if kind == 'zset' then
+            if kind == $readersType then
                 local mark = (redis.call('ZSCORE', lock, $writerMark) or 0) - now
                 local holds = redis.call('ZRANGEBYSCORE', lock, now + 1, '+inf', 'LIMIT', 0, 2)
                 if isReader and mark > 0 then obstacle = {$reply.notItsTurn, mark} end
@@ -116,7 +116,7 @@ extension LockScripts {
         """)
     /// What the text of a ``LockTicket`` says.
     static let ticketNames: LuaNames = .macros([
-        "isReader": "string.sub(@1, 1, 1) == 'r'",
+        "isReadersTicket": "string.sub(@1, 1, 1) == 'r'",
         // The channel on which the ticket's client is woken.
         "turnChannel": "string.match(@1, '^.([^\\t]*)')",
         // The NodeGrant of `token` for the standing `request` of `ticket`.
@@ -135,7 +135,7 @@ extension LockScripts {
             local ticket = redis.call('ZRANGE', $key.line(lock), at, at)[1]
             if not ticket or ticket == own then break end
             local left = (redis.call('ZSCORE', $key.ends(lock), ticket) or 0) - now
-            if left > 0 and not (isReader and $isReader(ticket)) then
+            if left > 0 and not (isReader and $isReadersTicket(ticket)) then
                 earlier = left
                 break
             end
@@ -153,8 +153,9 @@ extension LockScripts {
                 \(findEarlier)
                 if earlier then
                     local kind = redis.call('TYPE', $lock(place)).ok
-                    if kind == 'none' or kind == 'zset' and isReader then return {$reply.notItsTurn, earlier} end
-                    return {kind == 'zset' and $reply.heldByReaders or $reply.refused, redis.call('PTTL', $lock(place))}
+                    if kind == 'none' or kind == $readersType and isReader then return {$reply.notItsTurn, earlier} end
+                    return {kind == $readersType and $reply.heldByReaders or $reply.refused, redis.call('PTTL', $
+                      $lock(place))}
                 end
             end
             """)
@@ -182,7 +183,7 @@ extension LockScripts {
                     isLive = (redis.call('ZSCORE', $key.ends(lock), ticket) or 0) - now > 0
                 end
                 if isLive then
-                    local isReader = $isReader(ticket)
+                    local isReader = $isReadersTicket(ticket)
                     if isReader or not hasWoken then
                         redis.pcall('PUBLISH', $turnChannel(ticket), message)
                     end

@@ -27,7 +27,7 @@ extension LockScripts {
         local place, lock = 1, $key.lock
         \(checkTurn(of: "$arg.ticket", in: names(with: Grant.self), isReader: true))
         local kind = redis.call('TYPE', $lock(place)).ok
-        if kind ~= 'none' and kind ~= 'zset' then return {$reply.refused, redis.call('PTTL', $lock(place))} end
+        if kind ~= 'none' and kind ~= $readersType then return {$reply.refused, redis.call('PTTL', $lock(place))} end
         \(now)
         \(dropReaders)
         local mark = redis.call('ZSCORE', $lock(place), $writerMark)
@@ -84,7 +84,7 @@ extension LockScripts {
         \(checkVote)
         local place = 1
         local kind = redis.call('TYPE', $lock(place)).ok
-        if kind ~= 'none' and kind ~= 'zset' then return {$reply.refused, redis.call('PTTL', $lock(place))} end
+        if kind ~= 'none' and kind ~= $readersType then return {$reply.refused, redis.call('PTTL', $lock(place))} end
         local token = tonumber($arg.token)
         \(now)
         \(dropReaders)
@@ -92,11 +92,12 @@ extension LockScripts {
         local isSure = isKept and ($arg.doubtfulNodes == ''
             or not string.find($arg.doubtfulNodes, ' ' .. redis.call('HGET', $key.node, $nodeField.index) .. ' ', 1, $
               true))
-        if not isSure and tonumber(redis.call('GET', $key.counter) or 0) > token then return {$reply.refused, -1} end
-        if not isKept and floor > token then return {$reply.refused, -1} end
+        if not isSure and tonumber(redis.call('GET', $key.counter) or 0) > token then $
+          return {$reply.refused, $unknownTime} end
+        if not isKept and floor > token then return {$reply.refused, $unknownTime} end
         redis.call('ZADD', $lock(place), now + tonumber($arg.ttl), $arg.owner)
         \(expireWithTheLast)
-        if isKept then return 0 end
+        if isKept then return $renewed end
         redis.call('SET', $key.counter, $arg.token)
         \(raiseHigh)
         return {$reply.restored, 0}
@@ -120,7 +121,7 @@ extension LockScripts {
         -- Before a hand-over, which puts a writer's string in the place of the readers.
         \(expireWithTheLast)
         local mark = redis.call('ZSCORE', $lock(place), $writerMark)
-        if redis.call('ZCARD', $lock(place)) == (mark and 1 or 0) then
+        if $hasNoReaders($lock(place)) then
             local lock = $lock(place)
             \(announce(on: "$arg.channel", in: names(with: ReleaseOne.self)))
         end

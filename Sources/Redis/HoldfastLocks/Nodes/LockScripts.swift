@@ -74,12 +74,12 @@ package enum LockScripts {
             if not redis.call('SET', KEYS[place], $arg.owner(argument), 'NX', 'PX', $arg.ttl(argument)) then
                 local left = redis.call('PTTL', KEYS[place])
                 local code = $reply.refused
-                if redis.call('TYPE', KEYS[place]).ok == 'zset' then
+                if redis.call('TYPE', KEYS[place]).ok == $readersType then
                     \(now)
                     \(dropReaders)
                     local mark = redis.call('ZSCORE', KEYS[place], $writerMark)
                     code = $reply.heldByReaders
-                    if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then
+                    if $hasNoReaders(KEYS[place]) then
                         redis.call('SET', KEYS[place], $arg.owner(argument), 'PX', $arg.ttl(argument))
                         code = $reply.done
                     end
@@ -97,7 +97,7 @@ package enum LockScripts {
         for place = $secondCounter, $lastCounter do
             before = math.max(before, tonumber(redis.call('GET', KEYS[place]) or 0))
         end
-        local token = before + 2 - before % 2
+        local token = $writerTokenAbove(before)
         if token >= $tokenLimit then return redis.error_reply('EXHAUSTED the fencing counter has reached 2^53') end
         for place = $firstCounter, $lastCounter do
             if place > $firstCounter or token ~= next then
@@ -164,16 +164,16 @@ package enum LockScripts {
             local counter = redis.call('GET', $counter(place))
             if tonumber(counter or 0) > token then
                 isReserved = owner and hasReserved($lock(place), owner, counter)
-                if not isReserved then return {$reply.refused, -1} end
+                if not isReserved then return {$reply.refused, $unknownTime} end
             end
         end
         if complete then
             \(renewFirstLock)
             for place = 2, names do redis.call('PEXPIRE', $lock(place), $arg.ttl) end
             if isReserved then redis.call('PEXPIRE', $key.reservation($lock(1)), $arg.ttl) end
-            return 0
+            return $renewed
         end
-        if floor > token then return {$reply.refused, -1} end
+        if floor > token then return {$reply.refused, $unknownTime} end
         for place = 1, names do
             redis.call('SET', $lock(place), $arg.owner, 'PX', $arg.ttl)
             redis.call('SET', $counter(place), $arg.token)
@@ -197,7 +197,7 @@ package enum LockScripts {
         \(checkVote)
         \(checkHolder)
         redis.call('PEXPIRE', $key.lock, $arg.ttl)
-        return 0
+        return $renewed
         """)
 
     enum Release: String, ScriptParameter { case owner }

@@ -13,7 +13,8 @@ extension LockScripts {
         .cases("storeReply", of: StoreReply.self), .cases("choiceField", of: ChoiceField.self),
         .cases("choiceWord", of: ChoiceWord.self), .cases("reservationField", of: ReservationField.self),
         .cases("versionField", of: VersionField.self), .cases("epochField", of: EpochField.self),
-        StandingRecord.names("request", of: "request", from: 1), callNames, ticketNames, versionNames, storeNames,
+        StandingRecord.names("request", of: "request", from: 1), callNames, notes, ticketNames, versionNames,
+        storeNames,
     ].reduce(.none, +)
 
     /// The names of a script with these parameters.
@@ -37,7 +38,28 @@ extension LockScripts {
         "counter": "KEYS[names + @1]",
         "tokenLimit": "\(tokenLimit)",
         "highStep": "\(highStep)",
-        // The member that a waiting writer of an earlier release leaves among the readers.
         "writerMark": "'writer'",
+        "readersType": "'zset'",
+        "hasNoReaders": "redis.call('ZCARD', @1) == (mark and 1 or 0)",
+        "writerTokenAbove": "@1 + 2 - @1 % 2",
+        "unknownTime": "-1",
+        "renewed": "0",
+    ])
+
+    private static let notes: LuaNames = .notes([
+        "vote.floor": "The node issues no token at or below its floor.",
+        "vote.high": "The high-water mark: no token of the node is above it.",
+        "vote.voter": "The run id of the server process that may vote. A restart gives the server another one.",
+        "vote.isOfStore": "Whether the node is a store, whose maximum TTL has a plus sign.",
+        "runID": "The run id of the server to which the client is connected. It is always the last argument.",
+        "hasForgotten": "Whether the server has evicted keys or was promoted since its admission. It keeps its run id.",
+        "semaphore": "The key of a slot's semaphore. Other locks have no such argument.",
+        "writerMark": "The member that a waiting writer of an earlier release leaves among the readers.",
+        "readersType": "The type of a lock's key while readers share it. A writer's key is a string.",
+        "hasNoReaders": "Whether the readers' set has nothing but the writer's `mark`, if there is one.",
+        "isReadersTicket": "Whether a reader waits with this ticket.",
+        "writerTokenAbove": "The next even number. Writers have even tokens, and readers have odd ones.",
+        "dropVersion": "A plain holder may write at any moment, so the name loses its version. Others begin with v.",
+        "renewed": "A single integer means that the step is done. A refusal is a pair of a code and a value.",
     ])
 }

@@ -156,7 +156,6 @@ extension LockScripts {
         """)
 
     static let storeNames: LuaNames = .macros([
-        // Whether the server has evicted keys or was promoted since its admission. Neither changes its run id.
         "hasForgotten": """
         (function()
             local known, promoted = redis.call('HMGET', $nodeKey, $nodeField.promoted, $nodeField.evicted), $

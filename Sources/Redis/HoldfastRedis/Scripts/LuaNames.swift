@@ -25,13 +25,25 @@ package struct LuaNames: Sendable {
     private typealias Table = @Sendable (Use) -> String?
 
     private let tables: [Table]
+    /// For a name without its `$` and its arguments, what a reviewer must know about it.
+    let notes: [String: String]
 
-    private init(tables: [Table]) { self.tables = tables }
+    private init(tables: [Table], notes: [String: String] = [:]) {
+        self.tables = tables
+        self.notes = notes
+    }
 
     package static let none: LuaNames = LuaNames(tables: [])
 
     /// The names on the right hide those on the left.
-    package static func + (left: LuaNames, right: LuaNames) -> LuaNames { LuaNames(tables: right.tables + left.tables) }
+    package static func + (left: LuaNames, right: LuaNames) -> LuaNames {
+        LuaNames(
+            tables: right.tables + left.tables,
+            notes: right.notes.isEmpty ? left.notes : left.notes.merging(right.notes) { $1 })
+    }
+
+    /// Explains names in the legend of a ``ScriptListing``.
+    package static func notes(_ notes: [String: String]) -> LuaNames { LuaNames(tables: [], notes: notes) }
 
     func meaning(of use: Use) -> String? {
         for table in tables {
@@ -81,7 +93,10 @@ package struct LuaNames: Sendable {
             let parts = template.split(separator: "@", omittingEmptySubsequences: false)
             let numbers = parts.dropFirst().map { $0.first?.wholeNumberValue ?? 0 }
             guard numbers.max() ?? 0 == use.arguments.count else { return nil }
-            return parts[0] + zip(numbers, parts.dropFirst()).map { use.arguments[$0 - 1] + $1.dropFirst() }.joined()
+            let rest = zip(numbers, parts.dropFirst()).map { number, part -> String in
+                number == 0 ? "@" + part : use.arguments[number - 1] + part.dropFirst()
+            }
+            return parts[0] + rest.joined()
         }
         return LuaNames(tables: [meaning])
     }

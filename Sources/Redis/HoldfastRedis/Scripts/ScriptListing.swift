@@ -1,5 +1,10 @@
 /// A whole script for a reviewer: its text with the names, a comment before each fragment, and what each name means.
 package struct ScriptListing {
+    static let preface: String = """
+        -- Each $name is replaced before the server gets the script, as the end of this text shows. $#list.name is a
+        -- position, $(…) a sum, and $list(table: …) names the elements of a reply. A last $ joins two lines.
+        """
+
     private var code: String = ""
     /// For each variable and function, the fragment that has defined it last.
     private var origins: [String: String] = [:]
@@ -9,8 +14,8 @@ package struct ScriptListing {
         guard let whole = script.assembly else { return script.source }
         var listing = ScriptListing()
         listing.append(whole, indent: "")
-        let title = "-- The script \(script.name) of \(whole.place). Each $name is replaced before the server gets it."
-        return ([title, listing.code] + listing.legend).joined(separator: "\n")
+        return (["-- The script \(script.name) of \(whole.place).", preface, listing.code] + listing.legend).joined(
+            separator: "\n")
     }
 
     private mutating func append(_ fragment: LuaFragment, indent: String) {
@@ -48,7 +53,9 @@ package struct ScriptListing {
             return
         }
         let lines = expander.legend.map { use in
-            "--   " + "\(use.written) = \(use.code)".split(whereSeparator: \.isWhitespace).joined(separator: " ")
+            let words = "\(use.written) = \(use.code)".split(whereSeparator: \.isWhitespace)
+            let note = fragment.names.notes[String(use.written.dropFirst().prefix { $0 != "(" })]
+            return "--   " + words.joined(separator: " ") + (note.map { "\n--       \($0)" } ?? "")
         }
         legend += [title] + Set(lines).sorted()
     }
