@@ -55,7 +55,17 @@ import Testing
     static let cancelled = [planned("a"), .withdrawn(CallPlace(step: 1, index: 0))]
     static let timed = [planned("a"), .marked(.timerSet("t", due: start)), .marked(.timerFired("t")), ended(1, 0, "A")]
 
+    /// Its history says that the first step has ended.
+    static var damagedStart: RunEvent {
+        var request = RunRequest(agent: "a", input: "")
+        request.history = StepHistory(positions: [
+            [CallTable.Call(wanted: step("a").call(at: start, isIndependent: false))]
+        ])
+        return .created(request)
+    }
+
     static let rows: [Row] = [
+        Row("an end without an outcome trips no assertion", [damagedStart, planned("a")], [.ask(["a"])], idle),
         Row("a new run", [], [.ask(["a", "b"])], planned: ["a", "b"], waiting),
         Row("a replay", aThenB, [.ask(["a"]), .ask(["b"])], replies: ["1 A", "2 B"], idle),
         Row(

@@ -370,8 +370,10 @@ package struct StepSequencer: Sendable {
         var results: [(id: Int64, result: StepResult)] = []
         var again: [Asked] = []
         for (place, call) in ended {
-            guard let asked = placed.removeValue(forKey: place), let result = StepResult(call) else { continue }
+            guard let asked = placed.removeValue(forKey: place) else { continue }
             places[asked.id] = nil
+            // A damaged journal may list a step as ended that has no outcome.
+            guard let result = StepResult(call) else { continue }
             if asked.isAbandoned { replies.append(.dropped(asked.id)) } else { results.append((asked.id, result)) }
             guard let waiting = followers.removeValue(forKey: asked.identity) else { continue }
             if call.isDropped {
