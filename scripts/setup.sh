@@ -3,7 +3,7 @@
 #
 #   scripts/setup.sh program   what builds the program and runs the demonstration
 #   scripts/setup.sh python    also what the README's examples need: Python's venv, and PostgreSQL
-#   scripts/setup.sh tools     the first, and what reads documents, injects faults, checks scripts and the model, installs
+#   scripts/setup.sh tools     the first, and what reads documents, injects faults, and checks scripts and the model
 #   scripts/setup.sh package   the tools, and the static libraries and licences of `make package`
 #   scripts/setup.sh peers     the tools, and the servers that benchmarks compare with
 #   scripts/setup.sh lint      the tools, and the linters of the adapters in Go and Ruby
@@ -64,8 +64,14 @@ include curl/curl.h || missing+=(libcurl4-openssl-dev)
 include zlib.h || missing+=(zlib1g-dev)
 include sqlite3.h || missing+=(libsqlite3-dev)
 include openssl/evp.h || missing+=(libssl-dev)
-include amqp.h || include rabbitmq-c/amqp.h || missing+=(librabbitmq-dev)
+include amqp.h || missing+=(librabbitmq-dev)
 has redis-server || has valkey-server || [[ -n "${HOLDFAST_REDIS_SERVER:-}" ]] || missing+=(redis-server)
+# Ubuntu 22.04 has Redis 6.0, which lacks commands that jobs and runs need.
+if [[ -z "${HOLDFAST_REDIS_SERVER:-}" ]] && has redis-server &&
+    [[ "$(redis-server --version)" =~ \ v=([0-5]\.[0-9]+|6\.[01])\. ]]; then
+    say "this is Redis ${BASH_REMATCH[1]}. Install Valkey or Redis 6.2 or later, or name one in HOLDFAST_REDIS_SERVER."
+    exit 1
+fi
 
 if [[ "$level" != program ]]; then
     # Other projects' programs run in environments of their own, see scripts/python-packages.sh.

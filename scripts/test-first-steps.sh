@@ -28,4 +28,5 @@ read -ra words < <(grep '^pip install \. ' README.md)
 pytest --quiet -p no:cacheprovider Tests/Project/FirstSteps "$@"
 cd clients/python
 HOLDFAST_PROGRAM="$environment/bin/holdfast" pytest --quiet tests/test_annotations.py \
-    tests/frameworks/test_{tool_hints,framework_docs}.py -k 'annotations or tool_hints or three_lines or first_crash' "$@"
+    tests/frameworks/test_{tool_hints,framework_docs}.py \
+    -k 'annotations or tool_hints or three_lines or first_crash' "$@"

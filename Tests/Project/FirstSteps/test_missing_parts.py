@@ -36,3 +36,13 @@ def test_the_error_says_how_to_install_it(hidden, installer, advice, tmp_path):
     ended = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=300)
     assert ended.returncode != 0 and advice in ended.stderr and "Traceback" not in ended.stderr, ended.stderr
     assert not (tmp_path / "was-called").exists()
+
+
+@pytest.mark.parametrize(("version", "status"), [("5.0.14", 1), ("6.0.16", 1), ("6.2.0", 0), ("10.0.1", 0)])
+def test_a_redis_that_is_too_old_is_named(version, status, tmp_path):
+    (tmp_path / "redis-server").write_text(f"#!/bin/sh\necho 'Redis server v={version} sha=00000000:0 bits=64'\n")
+    (tmp_path / "redis-server").chmod(0o755)
+    variables = os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}", "HOLDFAST_REDIS_SERVER": ""}
+    command = [ROOT / "scripts/setup.sh", "--check", "program"]
+    ended = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=300)
+    assert (ended.returncode, "Redis 6.2 or later" in ended.stderr) == (status, status == 1)
