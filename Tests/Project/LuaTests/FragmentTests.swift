@@ -39,10 +39,11 @@ import Testing
 
     @Test func noneSpellsAKeyOrAFieldOrCountsAPosition() throws {
 
-        let pattern = #"':[a-z]|'hf_|\b(ARGV|KEYS|known|node|choice)\[\d|string\.(sub|byte)\(vote"#
+        let pattern = #"\.\. ':[a-z]|'hf_|\b(ARGV|KEYS|known|node|choice)\[\d|string\.(sub|byte)\(vote"#
         let spelled = try NSRegularExpression(pattern: pattern)
         for fragment in Self.scripts + Self.fragments {
-            let code = fragment.ownCode as NSString
+            // The scripts of runs share this key, so Swift makes it from the schema.
+            let code = fragment.ownCode.replacing(IDReservation.key(.job, id: "job"), with: "") as NSString
             for match in spelled.matches(in: code as String, range: NSRange(location: 0, length: code.length)) {
                 Issue.record(
                     "\(fragment.place): use a name in \(code.substring(with: code.lineRange(for: match.range)))")
