@@ -369,6 +369,7 @@ add(
         .target(name: "CTestSetup"),
         module("Checkout"),
         module("TestTags"),
+        module("PythonEnvironment", ["Checkout", "HoldfastProcess"]),
         module("TestWorld", ["HoldfastProcess", "HoldfastRuntime"]),
         module("LocalHTTPServer", [nioCore, nioPosix, nioHTTP1]),
         module("RedisFixture", ["HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "TestWorld"]),
@@ -494,7 +495,8 @@ add(
             "HoldfastJobsTests",
             [
                 "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastRuntime", "HoldfastValues", "JobFaults", "LocalHTTPServer", "LockFaults", "RedisFixture",
+                "HoldfastRuntime", "HoldfastValues", "JobFaults", "LocalHTTPServer", "LockFaults", "PythonEnvironment",
+                "RedisFixture",
                 "TestWorld", "job-worker", log, metrics, metricsTestKit, tracing, inMemoryTracing,
             ]),
         tests(
@@ -561,7 +563,7 @@ add(
             [
                 "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastMain", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastRuntime", "HoldfastTesting", "HoldfastTransactions", "HoldfastWorkflows", "TestWorld",
-                "TransactionFaults", "transaction-worker",
+                "PythonEnvironment", "TransactionFaults", "transaction-worker",
             ]),
         tests(
             "HoldfastAgentFilesTests",

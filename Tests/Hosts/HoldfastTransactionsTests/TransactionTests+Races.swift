@@ -5,6 +5,7 @@ import HoldfastProcess
 import HoldfastTesting
 import HoldfastTransactions
 import HoldfastWorkflows
+import PythonEnvironment
 import TestWorld
 import Testing
 import TransactionFaults
@@ -150,8 +151,9 @@ extension Site {
     /// Starts clients/python/tests/frameworks/swift_peer.py on the same servers.
     func python(_ task: String) async throws -> ChildProcess {
         let root = Checkout.root.path
-        var command = Command(
-            "\(root)/.build/python-venv/bin/python", ["\(root)/clients/python/tests/frameworks/swift_peer.py", task])
+        let python = "\(root)/.build/python-venv/bin/python"
+        try await PythonEnvironment.python.install(unlessPresent: python)
+        var command = Command(python, ["\(root)/clients/python/tests/frameworks/swift_peer.py", task])
         command.environment = .inheritAnd([
             "HOLDFAST_STORE": cluster.storeURL, "HOLDFAST_NODES": cluster.nodeURLs.joined(separator: ","),
             "HOLDFAST_PROGRAM": Environment.variable("HOLDFAST_PROGRAM") ?? Self.program("holdfast"),

@@ -1,5 +1,6 @@
 import Checkout
 import Foundation
+import PythonEnvironment
 import HoldfastCluster
 import Testing
 
@@ -52,9 +53,7 @@ struct Python: Sendable, CustomTestStringConvertible {
     /// Runs a program of the environment to its end; gives its output, and records an issue unless it succeeds.
     func run(_ program: String, _ arguments: [String], in directory: URL) async throws -> String {
         let executable = environment.appending(path: "bin/\(program)")
-        try #require(
-            FileManager.default.isExecutableFile(atPath: executable.path),
-            "Python's rq is not installed in \(environment.path): run `make setup`")
+        try await PythonEnvironment.rq.install(unlessPresent: executable.path)
         let process = Process()
         process.executableURL = executable
         process.arguments = arguments
