@@ -654,7 +654,7 @@ add(
 // These modules wait for people, processes and servers, so optimising them gains nothing that one can feel. It would
 // take minutes at the end of the build, while the other processors are idle.
 let unoptimised: Set<String> = [
-    "HoldfastAgentFiles", "HoldfastCelery", "HoldfastChaos", "HoldfastCluster", "HoldfastCommands",
+    "HoldfastAgentFiles", "HoldfastChaos", "HoldfastCluster", "HoldfastCommands",
     "HoldfastCrashTesting", "HoldfastMCP", "HoldfastRaces",
 ]
 for target in package.targets where unoptimised.contains(target.name) {
