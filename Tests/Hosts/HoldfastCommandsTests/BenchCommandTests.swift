@@ -61,8 +61,9 @@ import Testing
 
             let table = try await bench("--nodes", nodes, "--seconds", "0.2", "--quiet")
             #expect(table.status == .exited(0))
+            #expect(table.output.hasPrefix("This program was built without optimisation"))
             #expect(
-                table.output.hasPrefix("3 lock nodes, 1 client on the global pool, a lock of its own each, "))
+                table.output.contains("\n\n3 lock nodes, 1 client on the global pool, a lock of its own each, "))
             #expect(table.output.contains("\ncycles per second "), "\(table.output)")
         }
     }

@@ -39,7 +39,7 @@ struct BenchJobsCommandTests {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
             let outcome = try await bench("--redis", cluster.storeURLs[0], "--jobs", "50", "--quiet")
             #expect(outcome.status == .exited(0))
-            #expect(outcome.output.hasPrefix("50 jobs of 64 bytes, 1 worker, 32 at once\n"), "\(outcome)")
+            #expect(outcome.output.contains("\n\n50 jobs of 64 bytes, 1 worker, 32 at once\n"), "\(outcome)")
             #expect(outcome.output.contains("\ndrained per second "))
         }
         let unreachable = try await bench("--redis", "redis://127.0.0.1:1", "--jobs", "50")
