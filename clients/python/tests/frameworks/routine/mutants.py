@@ -112,7 +112,7 @@ def started_runs():
 
 def suspects():
     """Runs that have been present at several deaths go on sharing a worker."""
-    _change_script(b"'hf_suspect') ~= '1'", b"'hf_suspect') ~= '2'")
+    _change_script(b"$field.suspect) ~= '1'", b"$field.suspect) ~= '2'")
 
 
 def threads():
@@ -122,7 +122,7 @@ def threads():
 
 def memory_limit():
     """A cancellation does not get past the store's limit of memory."""
-    _change_script(b"redis.pcall('SET', P .. ':hf:nothing'", b" redis.call('SET', P .. ':hf:nothing'")
+    _change_script(b"redis.pcall('SET', $key.nothing", b" redis.call('SET', $key.nothing")
 
 
 def switch():
@@ -134,11 +134,14 @@ def cap():
 
 
 def _change_script(old, new):
-    """The search uses a copy of the program with another Lua script, and its workers inherit that copy."""
+    """The search uses a copy of the program with another Lua script, and its workers inherit that copy.
+
+    The program holds a script as its source spells it, with names such as `$field.suspect`.
+    """
     if multiprocessing.parent_process() is None:
         program = Path(os.environ["HOLDFAST_PROGRAM"])
         code = program.read_bytes()
-        assert old in code and len(old) == len(new)
+        assert old in code and len(old) == len(new), f"no script of {program} has {old}"
         copy = program.with_name(f"mutant-{os.getpid()}")
         atexit.register(copy.unlink)
         copy.write_bytes(code.replace(old, new))
