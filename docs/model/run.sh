@@ -55,7 +55,7 @@ renew-any            | long  | continuous | -DA=2 -DEXTENDS=1 -DONLY_E -DRENEW_A
 renew-any-timely     | long  | holds      | -DA=2 -DEXTENDS=1 -DTIMELY -DRENEW_ANY
 count-repaired       | long  | holds      | -DA=2 -DEXTENDS=1 -DONLY_E -DCOUNT_REPAIRED
 count-re-created     | short | continuous | -DA=2 -DEXTENDS=1 -DONLY_E -DCOUNT_REPAIRED -DREPAIR_ABOVE
-repair-above-token   | long  | unique     | -DA=3 -DEXTENDS=1 -DONLY_U -DREPAIR_ABOVE -DNO_LATE
+extend-repair-above  | long  | unique     | -DA=3 -DEXTENDS=1 -DONLY_U -DREPAIR_ABOVE -DNO_LATE
 forget-ahead         | long  | holds      | -DA=2 -DFORGETS=1 -DAHEAD -DDROPS=1 -DWRITES
 pass                 | short | holds      | -DA=2 -DPASSES
 pass-forget          | long  | holds      | -DA=2 -DPASSES -DFORGETS=1
@@ -100,6 +100,19 @@ readers-unsure       | short | continuous | -DA=2 -DEXTENDS=1 -DRENEW_UNSURE
 readers-absent       | long  | continuous | -DA=2 -DEXTENDS=1 -DRENEW_ABSENT
 readers-repair-above | long  | continuous | -DA=2 -DEXTENDS=2 -DREPAIR_ABOVE
 readers-repair-floor | long  | continuous | -DA=2 -DEXTENDS=2 -DFORGETS=1 -DREPAIR_FLOOR
+repair               | short | holds      | -DA=1
+repair-rivals        | long  | holds      | -DA=2 -DLEVELS=2
+repair-forget        | long  | holds      | -DA=1 -DFORGETS=1
+repair-timely        | long  | holds      | -DA=1 -DFORGETS=1 -DTIMELY
+repair-reader        | long  | holds      | -DA=1 -DREADER -DFORGETS=1
+repair-one-node      | long  | continuous | -DA=1 -DONE_NODE
+repair-unstored      | short | continuous | -DA=1 -DUNSTORED
+repair-raise-any     | long  | continuous | -DA=1 -DRAISE_ANY
+repair-old-note      | long  | continuous | -DA=1 -DOLD_NOTE
+repair-no-note       | long  | lasting    | -DA=1 -DNO_NOTE
+repair-over-counter  | long  | continuous | -DA=1 -DABOVE
+repair-below-floor   | long  | continuous | -DA=1 -DFORGETS=1 -DBELOW_FLOOR
+repair-reader-alone  | long  | continuous | -DA=1 -DREADER -DONE_NODE
 line                 | short | holds      | -DA=2 -DDOWN -DLEAVES -DPAUSES
 line-3               | long  | holds      | -DA=3
 line-5-nodes         | long  | holds      | -DN=5 -DA=2
@@ -159,6 +172,13 @@ store-clock-behind   | long  | monotone   | -DBEHIND
 store-move-no-wait   | long  | exclusive  | -DMOVE -DMOVE_NO_WAIT
 store-move-no-floor  | long  | monotone   | -DMOVE -DMOVE_NO_FLOOR
 store-move-unchecked | long  | exclusive  | -DMOVE -DMOVE_UNCHECKED
+move                 | short | holds      | -DFORGETS=1
+move-five            | long  | holds      | -DN=5 -DA=2 -DFORGETS=1
+move-minority        | short | exclusive  | -DMINORITY
+move-no-wait         | long  | exclusive  | -DNO_WAIT
+move-watch-one       | long  | exclusive  | -DWATCH_ONE
+move-trust-restart   | long  | monotone   | -DFORGETS=1 -DTRUST_RESTART
+move-no-floor        | long  | monotone   | -DNO_FLOOR
 archive              | short | holds      | -DFAULTS=1 -DCOMMITS=2
 archive-3-commits    | long  | holds      | -DFAULTS=1
 archive-two-faults   | long  | holds      | -DFAULTS=2 -DCOMMITS=2
@@ -265,8 +285,10 @@ model() { # name of a variant
     archive*) echo archive.pml ;;
     handover*) echo handover.pml ;;
     line*) echo line.pml ;;
+    move*) echo move.pml ;;
     names*) echo names.pml ;;
     readers*) echo readers.pml ;;
+    repair*) echo repair.pml ;;
     reads*) echo reads.pml ;;
     unsynced*) echo unsynced.pml ;;
     versions*) echo versions.pml ;;
