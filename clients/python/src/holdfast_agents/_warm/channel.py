@@ -23,6 +23,8 @@ class Interrupted(BaseException):
 class Channel:
     def __init__(self) -> None:
         self.interruption: Callable[[], BaseException] = Interrupted
+        # After an interruption the worker answers no request.
+        self.is_interrupted = False
         # The application must not read or print into the protocol.
         self._input, self._output = os.fdopen(os.dup(0), "rb"), os.dup(1)
         with open(os.devnull) as nothing:
@@ -64,6 +66,7 @@ class Channel:
             rest = rest[os.write(self._output, rest) :]
 
     def interrupt(self, number: int, frame: FrameType | None) -> None:
+        self.is_interrupted = True
         raise self.interruption()
 
     def _after_fork(self) -> None:

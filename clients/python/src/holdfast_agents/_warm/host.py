@@ -49,6 +49,9 @@ class Host:
             self._channel.send(self._answer(event))
 
     def _load(self) -> Message:
+        if "HOLDFAST_JOB_STORE" in os.environ and importlib.util.find_spec("rq"):
+            # It must change RQ's worker before the application's error reporting does.
+            importlib.import_module(".error_reports", __package__)
         set_up_django()
         modules = [importlib.import_module(name) for name in self.modules]
         if (store := os.environ.pop("HOLDFAST_JOB_STORE", None)) is not None:

@@ -27,6 +27,7 @@ from .. import calls
 from .._bridge.connection import Message
 from ..errors import to_answer
 from .channel import Channel
+from .error_reports import ErrorReports
 from .passwords import StorePassword
 
 _LARGEST_RESULT = 16 << 20
@@ -34,6 +35,10 @@ _LARGEST_RESULT = 16 << 20
 
 class _Unsuited(Exception):
     """This worker may not call the function."""
+
+
+class _Unstorable(Exception):
+    """The function has finished, so another attempt would only repeat its effect."""
 
 
 class _NoConnection(redis.Redis):
@@ -55,6 +60,8 @@ class _Job(rq.job.Job):
     _jobs: Jobs | None = None
     _is_running = False
     _is_loaded = True
+    # The worker has given this execution up, and only its exception handlers still run. They must change nothing.
+    _is_over = False
 
     @classmethod
     def lazy(cls, jobs: Jobs, id: str, serializer: Any, is_running: bool) -> _Job:
@@ -68,14 +75,19 @@ class _Job(rq.job.Job):
         assigned, self._is_loaded = dict(vars(self)), True
         super().__init__(connection=self._jobs.connection, serializer=self.serializer)
         self._id = assigned["_id"]
-        # The job of a callback may have expired.
-        with contextlib.suppress(NoSuchJobError):
-            self.refresh()
+        try:
+            # The job of a callback may have expired.
+            with contextlib.suppress(NoSuchJobError):
+                self.refresh()
+        except BaseException:
+            # The next use must read again, and not take RQ's defaults for the record.
+            self.__dict__ = assigned
+            raise
         vars(self).update(assigned, _is_loaded=True, serializer=self.serializer)
         return getattr(self, name)
 
     def refresh(self) -> None:
-        if self._jobs is None:
+        if self._jobs is None or self._is_over:
             super().refresh()  # type: ignore[no-untyped-call]
             return
         self.connection  # noqa: B018 (Loads the defaults, which the record must overwrite.)
@@ -87,6 +99,8 @@ class _Job(rq.job.Job):
         self.restore(fields)
 
     def save_meta(self) -> None:
+        if self._is_over:
+            return
         if self._jobs is None or not self._is_running:
             super().save_meta()  # type: ignore[no-untyped-call]
             return
@@ -96,7 +110,7 @@ class _Job(rq.job.Job):
         if self._is_running:
             # Raises if another worker has the job, whose status this one would overwrite.
             self.save_meta()
-            if isinstance(self.connection, _NoConnection):
+            if self._is_over or isinstance(self.connection, _NoConnection):
                 return
         super().save(*args, **kwargs)
 
@@ -105,6 +119,7 @@ class Jobs:
     def __init__(self, channel: Channel, modules: list[str], store: str) -> None:
         self.channel, self._modules, self._store, self._allows_pickle = channel, modules, store, False
         self._functions: dict[str, Callable[..., Any]] = {}
+        self._reports = ErrorReports(lambda: self.connection)
 
     @functools.cached_property
     def connection(self) -> redis.Redis:
@@ -136,22 +151,34 @@ class Jobs:
         data = base64.b64decode(event["data"])
         serializer = self.serializer(data)
         job = _Job.lazy(self, event["job"], serializer, is_running=True)
+        with self._running(job, event):
+            return self._reports.watch(job, lambda: self._perform(job, data, event))
+
+    def _perform(self, job: _Job, data: bytes, event: Message) -> Message:
+        serializer = self.serializer(data)
         try:
-            with self._running(job, event):
-                name, instance, args, kwargs = serializer.loads(data)
-                calls.current.set(calls.Call(name, event["key"], event["attempt"], job.id, event["token"]))
-                is_trusted = serializer is DefaultSerializer
-                function = self._function(name, is_trusted) if instance is None else getattr(instance, name)
-                if event["callback"]:
-                    self.channel.resolved(function(*self._callback_arguments(kwargs)))
-                    return {}
-                value = self.channel.resolved(function(*args, **kwargs))
-                return _later(job, value) if isinstance(value, rq.job.Retry) else _stored(value, name, serializer)
-        except _Unsuited as error:
-            return {"error": {"code": "refused", "message": str(error)}}
+            name, instance, args, kwargs = serializer.loads(data)
+            calls.current.set(calls.Call(name, event["key"], event["attempt"], job.id, event["token"]))
+            is_trusted = serializer is DefaultSerializer
+            function = self._function(name, is_trusted) if instance is None else getattr(instance, name)
+            if event["callback"]:
+                self.channel.resolved(function(*self._callback_arguments(kwargs)))
+                return {}
+            value = self.channel.resolved(function(*args, **kwargs))
+            return _later(job, value) if isinstance(value, rq.job.Retry) else _stored(value, name, serializer)
         except (Exception, SystemExit) as error:
-            code = "refused" if to_answer(error)["code"] == "refused" else "failed"
-            return {"error": {"code": code, "message": traceback.format_exc().encode(errors="replace").decode()}}
+            return self._failure(job, error)
+
+    def _failure(self, job: _Job, error: BaseException) -> Message:
+        code = "refused" if isinstance(error, _Unsuited) or to_answer(error)["code"] == "refused" else "failed"
+        message = str(error) if isinstance(error, (_Unsuited, _Unstorable)) else traceback.format_exc()
+        if isinstance(error, _Unstorable):
+            # Sentry reports only the failure of a job that has no retries left.
+            code, job.retries_left = "permanent", 0
+        job._is_over = self.channel.is_interrupted
+        if self._reports.report(job):
+            code = "permanent"
+        return {"error": {"code": code, "message": message.encode(errors="replace").decode()}}
 
     @contextlib.contextmanager
     def _running(self, job: _Job, event: Message) -> Iterator[None]:
@@ -222,9 +249,7 @@ def _stored(value: Any, name: str, serializer: Any) -> Message:
         if len(data) > _LARGEST_RESULT:
             raise ValueError(f"it has {len(data)} bytes, the maximum is {_LARGEST_RESULT}")
     except Exception as error:
-        # Another attempt would only repeat the effect.
-        message = f"{name} has finished, but its result cannot be stored: {error}"
-        return {"error": {"code": "permanent", "message": message}}
+        raise _Unstorable(f"{name} has finished, but its result cannot be stored: {error}") from error
     return {"ok": base64.b64encode(data).decode()}
 
 
