@@ -133,6 +133,7 @@ add(
         module("HoldfastRuntime"),
         module("HoldfastJSON", ["HoldfastRuntime"]),
         module("HoldfastValues", ["HoldfastRuntime"]),
+        module("HoldfastCalendar", ["HoldfastValues"]),
         module("HoldfastDigest", ["COpenSSL"]),
         module("HoldfastEncryption", ["COpenSSL", "HoldfastDigest", "HoldfastRuntime"]),
         module("HoldfastYAML", [yams]),
@@ -169,7 +170,8 @@ add(
         module(
             "HoldfastJobs",
             [
-                "CZlib", "HoldfastDigest", "HoldfastEncryption", "HoldfastHTTP", "HoldfastJSON", "HoldfastJobSchema",
+                "CZlib", "HoldfastCalendar", "HoldfastDigest", "HoldfastEncryption", "HoldfastHTTP", "HoldfastJSON",
+                "HoldfastJobSchema",
                 "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", deque, log, metrics, tracing,
             ]),
         module("HoldfastPrograms", ["HoldfastJSON", "HoldfastJobs", "HoldfastProcess", "HoldfastRuntime"]),
@@ -430,7 +432,7 @@ add(
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastChaos", "HoldfastCommands",
                 "HoldfastConnection", "HoldfastCrashTesting", "HoldfastDocuments", "HoldfastGateway", "HoldfastHTTP",
                 "HoldfastHistory", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastModels", "HoldfastProcess",
-                "HoldfastPrograms",
+                "HoldfastCalendar", "HoldfastPrograms",
                 "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", "HoldfastValues",
             ]),
     ])
@@ -496,7 +498,7 @@ add(
             [
                 "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastRuntime", "HoldfastValues", "JobFaults", "LocalHTTPServer", "LockFaults", "PythonEnvironment",
-                "RedisFixture",
+                "HoldfastCalendar", "RedisFixture",
                 "TestWorld", "job-worker", log, metrics, metricsTestKit, tracing, inMemoryTracing,
             ]),
         tests(

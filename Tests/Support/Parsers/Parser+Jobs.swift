@@ -1,5 +1,6 @@
 import Foundation
 @testable import HoldfastAgents
+import HoldfastCalendar
 @testable import HoldfastJobs
 import HoldfastRuntime
 

@@ -1,3 +1,4 @@
+import HoldfastCalendar
 import HoldfastValues
 
 /// The five fields of a crontab line: minute, hour, day of the month, month, day of the week.

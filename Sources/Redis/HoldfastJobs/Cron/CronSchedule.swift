@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastCalendar
 public import HoldfastRuntime
 
 /// When a cron entry is due.

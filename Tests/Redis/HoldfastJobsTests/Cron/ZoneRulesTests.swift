@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastCalendar
 import Testing
 
 @testable import HoldfastJobs

@@ -1,8 +1,8 @@
-import HoldfastValues
+package import HoldfastValues
 
 /// One of the five fields of a crontab line, as the set of numbers that it allows.
-struct CronField: Hashable, Sendable {
-    enum Kind: String, Sendable {
+package struct CronField: Hashable, Sendable {
+    package enum Kind: String, Sendable {
         case minute, hour, day, month, weekday
 
         var range: ClosedRange<Int> {
@@ -31,14 +31,14 @@ struct CronField: Hashable, Sendable {
     /// Bit n is set if n is allowed.
     private(set) var bits: UInt64 = 0
     /// Whether the field begins with a star: every hour, or every so many.
-    let isStar: Bool
+    package let isStar: Bool
     /// Whether the field is a star without a step, so that it restricts nothing. Both day fields have to match then.
-    let isAny: Bool
+    package let isAny: Bool
     /// The allowed days whose date differs from month to month.
-    private(set) var movingDays: Set<MovingDay> = []
+    package private(set) var movingDays: Set<MovingDay> = []
 
     /// - Throws: ``JobsError`` with `invalid`.
-    init(_ text: Substring, _ kind: Kind) throws(JobsError) {
+    package init(_ text: Substring, _ kind: Kind) throws(JobsError) {
         let text = text == "?" && (kind == .day || kind == .weekday) ? "*" : text
         isStar = text.hasPrefix("*")
         let parts = text.split(separator: ",", omittingEmptySubsequences: false)
@@ -56,15 +56,15 @@ struct CronField: Hashable, Sendable {
         }
     }
 
-    func allows(_ number: Int64) -> Bool { bits >> UInt64(number) & 1 == 1 }
+    package func allows(_ number: Int64) -> Bool { bits >> UInt64(number) & 1 == 1 }
 
     /// For the two day fields.
-    func allows(_ number: Int64, on date: CivilDate) -> Bool {
+    package func allows(_ number: Int64, on date: CivilDate) -> Bool {
         allows(number) || movingDays.contains { $0.falls(on: date) }
     }
 
     /// The first allowed number that is not less than `number`.
-    func first(from number: Int64) -> Int64? {
+    package func first(from number: Int64) -> Int64? {
         guard number < 64 else { return nil }
         let rest = bits >> UInt64(number)
         return rest == 0 ? nil : number + Int64(rest.trailingZeroBitCount)

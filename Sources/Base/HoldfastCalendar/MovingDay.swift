@@ -1,7 +1,7 @@
 import HoldfastValues
 
 /// A day of a crontab line whose date differs from month to month.
-enum MovingDay: Hashable, Sendable {
+package enum MovingDay: Hashable, Sendable {
     /// `L`: the last day of the month.
     case last
     /// `15W`: the day from Monday to Friday that is nearest to the 15th, within its month.

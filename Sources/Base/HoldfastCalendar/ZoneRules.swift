@@ -5,7 +5,7 @@ import HoldfastValues
 ///
 /// Foundation has the rules built in that were known when Swift was released, and governments change them every year.
 /// All times are Unix seconds.
-struct ZoneRules: Sendable, Hashable {
+package struct ZoneRules: Sendable, Hashable {
     struct Change: Sendable, Hashable {
         var time: Int64
         var offset: Int64
@@ -17,14 +17,14 @@ struct ZoneRules: Sendable, Hashable {
     private let yearly: YearlyRule?
 
     /// Nil if the machine has no such file, or it cannot be read.
-    init?(named name: String) {
+    package init?(named name: String) {
         let folder: String = getenv("TZDIR").map { String(cString: $0) } ?? ""
         let path: String = (folder.isEmpty ? "/usr/share/zoneinfo" : folder) + "/" + name
         guard let file = FileManager.default.contents(atPath: path) else { return nil }
         self.init(file: Array(file))
     }
 
-    init?(file: [UInt8]) {
+    package init?(file: [UInt8]) {
         func number(at start: Int, bytes: Int) -> Int64 {
             file[start + 1..<start + bytes].reduce(Int64(Int8(bitPattern: file[start]))) { $0 << 8 | Int64($1) }
         }
@@ -51,14 +51,14 @@ struct ZoneRules: Sendable, Hashable {
         if yearly == nil, footer.contains(",") { return nil }
     }
 
-    func offset(at time: Int64) -> Int64 {
+    package func offset(at time: Int64) -> Int64 {
         if let yearly, time >= changes.last?.time ?? .min {
             return yearly.changes(around: time).last { $0.time <= time }?.offset ?? first
         }
         return changes.last { $0.time <= time }?.offset ?? first
     }
 
-    func nextChange(after time: Int64) -> Int64? {
+    package func nextChange(after time: Int64) -> Int64? {
         let next: Change? =
             time < changes.last?.time ?? .min
             ? changes.reversed().prefix { $0.time > time }.last
