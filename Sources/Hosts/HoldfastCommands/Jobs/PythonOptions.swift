@@ -21,6 +21,13 @@ struct PythonOptions: ParsableArguments {
                 + "anything as this user."))
     var allowPickle: Bool = false
 
+    @Option(
+        name: .customLong("exception-handler"),
+        help: ArgumentHelp(
+            "With --python: call this function when a job raises an exception, as 'rq worker' does. Repeatable. "
+                + "Default: Django's setting RQ_EXCEPTION_HANDLERS.", valueName: "function"))
+    var exceptionHandlers: [String] = []
+
     @Option(help: ArgumentHelp("Replace a Python process after this many jobs, such as 1000.", valueName: "count"))
     var pythonMaxJobs: Int?
 
@@ -36,6 +43,13 @@ struct PythonOptions: ParsableArguments {
         }
         if let pythonMaxJobs, pythonMaxJobs < 1 { throw ValidationError("--python-max-jobs must be at least 1.") }
         if allowPickle, modules.isEmpty { throw ValidationError("Give --allow-pickle together with --python.") }
+        if modules.isEmpty, !exceptionHandlers.isEmpty {
+            throw ValidationError("Give --exception-handler together with --python.")
+        }
+        if let wrong = exceptionHandlers.first(where: { !PythonCommand.isModule($0) }) {
+            throw ValidationError(
+                "--exception-handler takes the name of a function, such as shop.errors.report, and not '\(wrong)'.")
+        }
         if let wrong = modules.first(where: { !PythonCommand.isModule($0) }) {
             throw ValidationError("--python takes the name of a module, such as shop.tasks, and not '\(wrong)'.")
         }
@@ -44,6 +58,7 @@ struct PythonOptions: ParsableArguments {
     /// The same options again, for a worker process.
     var arguments: [String] {
         var arguments: [String] = modules.flatMap { ["--python", $0] } + (allowPickle ? ["--allow-pickle"] : [])
+        arguments += exceptionHandlers.flatMap { ["--exception-handler", $0] }
         if let pythonMaxJobs { arguments += ["--python-max-jobs", "\(pythonMaxJobs)"] }
         if let pythonMaxMemory { arguments += ["--python-max-memory", pythonMaxMemory.written] }
         return arguments
@@ -57,6 +72,7 @@ struct PythonOptions: ParsableArguments {
         guard !modules.isEmpty else { return try await body(handlers) }
         var variables: [String: String] = connection.variables
         variables["HOLDFAST_JOB_STORE"] = try connection.requiredStoreURL()
+        variables["HOLDFAST_JOB_EXCEPTION_HANDLERS"] = exceptionHandlers.joined(separator: " ")
         if try connection.storeConfiguration().passwordSource == nil {
             // Otherwise `job.connection` would send a password that is meant for another store.
             (variables["HOLDFAST_STORE_PASSWORD_FILE"], variables["HOLDFAST_STORE_PASSWORD_COMMAND"]) = ("", "")

@@ -6,6 +6,7 @@ struct WorkerReport: Sendable {
     private let json: Bool
     private let quiet: Bool
     private let summaryOnly: Bool
+    private let runtime: LiveRuntime = LiveRuntime()
     private let news = NewsFilter(LiveRuntime())
 
     /// - Parameter summaryOnly: Only the worker's start and end. The log tells of the rest.
@@ -17,6 +18,10 @@ struct WorkerReport: Sendable {
 
     struct Line: Codable {
         var event: String
+        /// The lines about a job have a time and a queue.
+        var time: String?
+        var queue: String?
+        var function: String?
         var worker: String?
         var job: String?
         var execution: String?
@@ -28,10 +33,15 @@ struct WorkerReport: Sendable {
 
     /// Neither a full disk nor a slow reader may stop the worker's jobs.
     @Sendable func observe(_ event: WorkerEvent) {
-        guard let line = Self.line(event) else { return }
-        if summaryOnly, line.worker == nil { return }
+        guard isShown(event), let line = line(event) else { return }
         if case .troubled(let error) = event, !news.isNews("\(error)") { return }
         tell(line)
+    }
+
+    /// This is asked first, because a line costs a look into the job's data.
+    private func isShown(_ event: WorkerEvent) -> Bool {
+        if case .started = event { return true }
+        return !summaryOnly && (json || !quiet)
     }
 
     /// Explains to people why a worker that got a signal does not end yet.
@@ -73,13 +83,16 @@ struct WorkerReport: Sendable {
         let subject = line.job.map { " \($0)" } ?? line.worker.map { " \($0)" } ?? ""
         let attempt = line.attempt.map { $0 > 1 ? " (attempt \($0))" : "" } ?? ""
         let event = line.event == "trouble" ? "trouble, trying again" : line.event
-        return "\(event)\(subject)\(attempt)\(line.reason.map { ": \($0)" } ?? "")".visible
+        let origin = [line.time, line.queue, line.function].compactMap { $0 }.joined(separator: " ")
+        let prefix = origin.isEmpty ? "" : origin + ": "
+        return "\(prefix)\(event)\(subject)\(attempt)\(line.reason.map { ": \($0)" } ?? "")".visible
     }
 
-    private static func line(_ event: WorkerEvent) -> Line? {
+    private func line(_ event: WorkerEvent) -> Line? {
         func about(_ name: String, _ info: ExecutionInfo, reason: String? = nil) -> Line {
             Line(
-                event: name, job: info.jobID.text, execution: info.executionID, attempt: info.attempt, reason: reason)
+                event: name, time: runtime.wallTime.text, queue: info.queue.text, function: info.function,
+                job: info.jobID.text, execution: info.executionID, attempt: info.attempt, reason: reason)
         }
         switch event {
         case .started(let name): return Line(event: "started", worker: name)
@@ -93,7 +106,8 @@ struct WorkerReport: Sendable {
         case .returned(let info): return about("given-back", info)
         case .recovered(let recovery):
             return Line(
-                event: "recovered", job: recovery.jobID.text, execution: recovery.executionID,
+                event: "recovered", time: runtime.wallTime.text, queue: recovery.queue.text,
+                job: recovery.jobID.text, execution: recovery.executionID,
                 reason: "\(recovery.action.rawValue), crash \(recovery.crashes) of worker \(recovery.workerName)")
         case .troubled(let error): return Line(event: "trouble", reason: "\(error)")
         case .skipped, .stopped: return nil

@@ -79,6 +79,7 @@ final class Execution: Sendable {
 
     var info: ExecutionInfo {
         ExecutionInfo(
-            jobID: job, queue: queue, executionID: id, attempt: attempt, token: token, waited: waited)
+            jobID: job, queue: queue, executionID: id, attempt: attempt, token: token, waited: waited,
+            call: JobFunction(data: data))
     }
 }

@@ -20,7 +20,7 @@ extension Worker {
             logger.warning(
                 "repaired an execution of a lost worker, its job is \(recovery.action.rawValue)",
                 metadata: [
-                    "job": "\(recovery.jobID)", "execution": "\(recovery.executionID)",
+                    "job": "\(recovery.jobID)", "queue": "\(recovery.queue)", "execution": "\(recovery.executionID)",
                     "lost-worker": "\(recovery.workerName)", "crashes": "\(recovery.crashes)",
                 ])
         case .skipped(let count): logger.debug("skipped \(count) queue entries without a waiting job")
@@ -32,6 +32,10 @@ extension Worker {
 
 extension ExecutionInfo {
     var metadata: Logger.Metadata {
-        ["job": "\(jobID)", "queue": "\(queue)", "execution": "\(executionID)", "attempt": "\(attempt)"]
+        var metadata: Logger.Metadata = [
+            "job": "\(jobID)", "queue": "\(queue)", "execution": "\(executionID)", "attempt": "\(attempt)",
+        ]
+        if let function { metadata["function"] = .string(function) }
+        return metadata
     }
 }

@@ -11,6 +11,10 @@ public struct ExecutionInfo: Sendable, Hashable {
     public var waited: Duration?
     /// How long the handler ran; nil while it runs, or if unknown.
     public var ran: Duration?
+    var call: JobFunction?
+
+    /// The name of the job's function; nil if its data is unreadable. Each access reads the data again.
+    package var function: String? { call?.name }
 }
 
 /// An event of a worker. Observers are called in the worker's tasks and must return quickly.
