@@ -6,32 +6,79 @@ import HoldfastRuntime
 /// Locks, and the values that their tokens protect.
 extension BridgeSession {
     func lock(_ request: OpenRequest) async throws -> JSONValue {
-        let names: [LockName] = try Set(request.fields.texts("names")).sorted().map { try LockName($0) }
-        let ttl: Duration = try request.fields.span("ttl") ?? .seconds(10)
-        let wait: LockWait = try request.fields.span("wait").map { $0 == .zero ? .none : .upTo($0) } ?? .forever
-        let hold: @Sendable (Lease) async -> Void = { [peer] lease in
-            request.hold(for: ttl, lease)
-            peer.tell("held", to: request.id, ["token": .integer(lease.token.rawValue)])
-            await request.stopped()
-            // The reply waits for the release, which takes long if the nodes are away.
-            if Task.isCancelled { peer.tell("lost", to: request.id) }
-        }
+        let order: LockOrder = try LockOrder(request.fields)
+        let name: LockName = order.names[0]
+        if request.fields.flag("in_workflow"), let refusal = order.refusalInWorkflow { throw refusal.error(for: name) }
+        if request.fields.flag("dry_run") { return .null }
         let locks: LockCluster = try await servers.locks()
-        if names.count == 1 {
-            try await locks.withLock(names[0], ttl: ttl, wait: wait, hold)
-        } else {
-            try await locks.withLocks(names, ttl: ttl, wait: wait, hold)
+        let limit: Duration? = order.holdAtMost
+        switch order.kind {
+        case .exclusive where order.names.count == 1:
+            try await locks.withLock(name, ttl: order.ttl, wait: order.wait, holdAtMost: limit) { lease in
+                await self.hold(lease, for: request, order)
+            }
+        case .exclusive:
+            try await locks.withLocks(order.names, ttl: order.ttl, wait: order.wait, holdAtMost: limit) { lease in
+                await self.hold(lease, for: request, order)
+            }
+        case .shared:
+            try await locks.withSharedLock(name, ttl: order.ttl, wait: order.wait, holdAtMost: limit) { lease in
+                await self.hold(lease.underlying, for: request, order)
+            }
+        case .slot(let slots):
+            try await locks.withSlot(of: name, slots: slots, ttl: order.ttl, wait: order.wait, holdAtMost: limit) {
+                await self.hold($0, for: request, order, telling: ["slot": .string($0.name.text)])
+            }
+        case .leader(let candidate):
+            try await Election(name, on: locks, ttl: order.ttl).lead(as: candidate, wait: order.wait) {
+                await self.hold($0.lease, for: request, order, telling: ["candidate": .string($0.candidate)])
+            }
         }
+        return .null
+    }
+
+    /// Stands for the client's block, and returns when the lock may be released.
+    private func hold(
+        _ lease: Lease, for request: OpenRequest, _ order: LockOrder, telling details: [String: JSONValue] = [:]
+    ) async {
+        request.hold(for: order.ttl, lease)
+        var held: [String: JSONValue] = details
+        held["token"] = .integer(lease.token.rawValue)
+        peer.tell("held", to: request.id, held)
+        await request.stopped()
+        guard Task.isCancelled else { return }
+        // The reply waits for the release, which takes long if the nodes are away.
+        peer.tell("lost", to: request.id)
+        // A block that has reached its limit gets the rest of the lease to end, before the next holder begins.
+        if order.holdAtMost != nil { await request.givenUp() }
+    }
+
+    /// Fails unless a block may run under the lease of another request.
+    func reenterLock(_ fields: Fields) async throws -> JSONValue {
+        let order: LockOrder = try LockOrder(fields)
+        guard order.kind == .exclusive || order.kind == .shared else {
+            throw BridgeError(.invalid, "only an exclusive or a shared lock can be re-entered")
+        }
+        let refusal: WorkflowRefusal? = fields.flag("of_caller") ? .leaseOfCaller : order.refusalInWorkflow
+        if fields.flag("in_workflow"), let refusal { throw refusal.error(for: order.names[0]) }
+        let lease: Lease = try heldLease(fields)
+        let mode: LockMode = order.kind == .shared ? .shared : .exclusive
+        try await servers.locks().checkReentry(of: lease, names: order.names, mode: mode)
         return .null
     }
 
     /// - Returns: the seconds for which the lease is valid without another renewal.
     func checkLock(_ fields: Fields) throws -> JSONValue {
+        let lease: Lease = try heldLease(fields)
+        try lease.checkValid()
+        return .number(runtime.now.duration(to: lease.validUntil).seconds)
+    }
+
+    private func heldLease(_ fields: Fields) throws -> Lease {
         guard let holder = request(try fields.integer("lock")), let lease = holder.lease, !holder.isExpired else {
             throw BridgeError(.leaseLost, "the lease has ended")
         }
-        try lease.checkValid()
-        return .number(runtime.now.duration(to: lease.validUntil).seconds)
+        return lease
     }
 
     func readValue(_ fields: Fields) async throws -> JSONValue {

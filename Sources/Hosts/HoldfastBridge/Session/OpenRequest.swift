@@ -17,6 +17,7 @@ final class OpenRequest: Sendable {
     let id: Int64
     let fields: Fields
     private let stopping: OneShot<Void> = OneShot()
+    private let givingUp: OneShot<Void> = OneShot()
     private let state: Mutex<State> = Mutex(State())
 
     init(id: Int64, _ fields: Fields) { (self.id, self.fields) = (id, fields) }
@@ -53,12 +54,20 @@ final class OpenRequest: Sendable {
     func stop() {
         state.withLock { $0.isStopped = true }
         stopping.resolve(())
+        givingUp.resolve(())
     }
 
     /// Returns when the client asks for an orderly end, or the task is cancelled.
     func stopped() async { await stopping.value { stopping.resolve(()) } }
 
-    func cancel() { state.withLock { $0.task }?.cancel() }
+    /// Returns after ``stop()`` or ``cancel()``. The loss of a lease, which cancels only the waiting task, does not end
+    /// the wait.
+    func givenUp() async { await givingUp.value() }
+
+    func cancel() {
+        state.withLock { $0.task }?.cancel()
+        givingUp.resolve(())
+    }
 
     /// Whether the client has gone without asking for the request's end, as a process does that is killed.
     var isAbandoned: Bool { state.withLock { $0.isAbandoned } }
