@@ -4,6 +4,8 @@ import asyncio
 import re
 from pathlib import Path
 
+import holdfast_agents as hf
+
 DOCS = Path(__file__).parents[3] / "docs"
 
 
@@ -15,6 +17,12 @@ def code(page, heading):
 def test_the_lock(client):
     exec(code("locks/locks-and-tokens.md", "In Python"), {})
     assert client.read("stock/chairs") == 9
+
+
+def test_the_other_kinds_of_locks(client, capsys):
+    exec(code("locks/locks-and-tokens.md", "Other kinds of locks"), {"hf": hf})
+    printed = r"\w+\nencoding as encoders#[0-3]\nunder the same lease\nscheduler-1 leads in term \d+\n"
+    assert re.fullmatch(printed, capsys.readouterr().out)
 
 
 def test_the_workflow(client, capsys):

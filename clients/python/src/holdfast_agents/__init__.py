@@ -10,6 +10,7 @@ from .cluster import LocalCluster
 from .costs import Budget, Price
 from .durable import run_async, run_sync
 from .effects import Cap, ControlChange, ControlStatus, EffectPage, HeldCall, RecordedEffect, Switch, UndoItem, UndoPlan
+from .elections import Campaign, Election, Leader, Leadership
 from .emitting import emit, emit_text, emitter
 from .errors import (
     Conflict,
@@ -41,8 +42,9 @@ from .errors import (
 from .events import Event
 from .handles import AsyncRunHandle, RunHandle
 from .job_handles import AsyncJobHandle, JobHandle, JobStatus
+from .leases import Lease, SharedLease
 from .limits import Limits, Rate
-from .locks import Lease, current_lease, lock
+from .locks import current_lease, lock, semaphore, shared_lock
 from .look_ups import NOT_FOUND, Found, LookUp
 from .maps import AsyncMap, Map
 from .reports import Answer, Erasure, ListedRun, Question, RunInfo, RunPage, RunStatus, Schedule
@@ -84,12 +86,14 @@ __all__ = [
     "AsyncRunHandle",
     "Budget",
     "Call",
+    "Campaign",
     "Client",
     "Conflict",
     "CustomEvent",
     "DecisionEvent",
     "Disconnected",
     "Effect",
+    "Election",
     "Emitter",
     "EndEvent",
     "Erasure",
@@ -101,6 +105,8 @@ __all__ = [
     "JobFailed",
     "JobHandle",
     "JobStatus",
+    "Leader",
+    "Leadership",
     "Lease",
     "LeaseLost",
     "Limits",
@@ -135,6 +141,7 @@ __all__ = [
     "RunWaiting",
     "Schedule",
     "Serving",
+    "SharedLease",
     "StaleToken",
     "Step",
     "StepFailed",
@@ -162,10 +169,12 @@ __all__ = [
     "lock",
     "run_async",
     "run_sync",
+    "semaphore",
     "serve",
     "serve_async",
     "serving",
     "set_default_client",
+    "shared_lock",
     "tool",
     "workflow",
 ]

@@ -17,13 +17,13 @@ from ._effect_origin import declared_name, enclosing_agents, further_arguments
 from ._execution.causes import record_cause
 from ._execution.identity import Identities, Identity
 from ._execution.threads import in_thread
+from ._holds import held_locks
 from ._rules import NO_RULES, Approve, CallRules, Names, Recheck
 from ._typing import T
 from ._values.encoding import PLAIN, Mismatch, hints, parameter_names, read_signature, restored, signature_of, to_json
 from ._values.results import record, replay
 from .calls import Call, current_call
 from .errors import Diverged, Invalid
-from .locks import held_locks
 from .look_ups import LookUp, look_up_answer
 from .retries import Exceptions, Retry, failure_answer, is_outage
 from .tools import Effect, Tool, rules_of

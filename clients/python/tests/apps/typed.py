@@ -41,6 +41,18 @@ def sell(run: hf.SyncRun, order: str) -> str:
     return run.perform(hf.Step(charge, order, 5))
 
 
+async def locks() -> None:
+    with hf.lock("stock") as lease, hf.semaphore("tills", 2) as slot:
+        assert_type(lease, hf.Lease)
+        assert_type(slot, hf.Lease)
+    async with hf.Election("clerk").lead() as leadership:
+        assert_type(leadership.term, int)
+    with hf.shared_lock("stock") as reader:
+        reader.read()
+        reader.write(9)  # wrong
+        hf.default_client().map("stock").write(clear=True, token=reader.token)  # wrong
+
+
 async def main() -> None:
     assert_type(buy.run("7", cents=9), int)
     assert_type(buy.run("7", id="order-7", reopen=True), int)

@@ -72,6 +72,11 @@ def test_a_holder_that_is_paused_inside_its_transaction_is_rolled_back_and_block
     assert balance(database, name) == 100
 
 
+def test_the_lease_of_a_reader_guards_no_transaction(cluster, database, name):
+    with hf.shared_lock(name) as reader, database.transaction(), pytest.raises(hf.Invalid, match="use hf.lock"):
+        postgres.guard(database, reader)
+
+
 def test_without_the_guard_the_paused_holder_overwrites_its_successor(cluster, dsn, database, name):
     assert overtake_a_paused_holder(dsn, database, name, "inside", "unguarded") == "committed"
     assert balance(database, name) == 1

@@ -56,6 +56,13 @@ class Sources:
             for parent in self.classes(base):
                 yield from self.bases(parent)
 
+    def type_arguments(self, kind):
+        """Pairs of a generic base's only type variable, and the class that this subclass has put in its place."""
+        for base in kind.bases:
+            if isinstance(base, ast.Subscript) and self.classes(base.slice):
+                generics = [one for parent in self.classes(base) for one in parent.bases if unsubscripted(one) != one]
+                yield from ((name_of(generic.slice), name_of(base.slice)) for generic in generics)
+
     def members(self, kind):
         members = defaultdict(list)
         for parent in (parent for base in reversed(kind.bases) for parent in self.classes(base)):
@@ -120,6 +127,10 @@ class Interface:
                 lines.add(f"type of {member} = {self.spelled(nodes[0].returns)}")
             else:
                 self.add(f"{name}.{member}", nodes, is_method=True)
+        for variable, given in self.sources.type_arguments(kind):
+            for member in members:
+                if f"returns = {variable}" in (promises := self.places.get(f"def {name}.{member}", set())):
+                    promises ^= {f"returns = {variable}", f"returns = {given}"}
         if "dataclass" in decorators(kind):
             parameters = [(field, node.annotation, node.value) for field, node in fields.items()]
             self.places[f"def {name}.__init__"] |= self.parameters(parameters, positions=len(parameters))

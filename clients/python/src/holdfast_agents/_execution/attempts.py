@@ -12,9 +12,9 @@ from typing import Any
 from .._blocking import finish
 from .._bridge.connection import Request, result
 from .._findings import Findings
+from .._holds import admit_step
 from ..calls import call
 from ..errors import Error, LeaseLost
-from ..locks import admit_step
 from ..steps import Step
 from . import hanging, threads
 

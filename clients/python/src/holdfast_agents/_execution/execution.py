@@ -13,9 +13,9 @@ from typing import Any, NoReturn, TypeVar
 from .. import _strict_reads, calls
 from .._blocking import finish
 from .._bridge.connection import Message, Request, encode
+from .._holds import held_locks
 from .._process import close_old_connections, is_in_transaction
 from ..errors import Disconnected, Invalid, Suspended, from_reply
-from ..locks import held_locks
 from ..retries import Exceptions
 from ..steps import Step
 from . import receptions, refusals, threads, timers, turns

@@ -17,6 +17,7 @@ from typing import Any, Protocol
 from .._blocking import finish
 from ..calls import current_call
 from ..errors import Invalid
+from ..leases import SharedLease
 from ._databases import Database, DjangoDatabase
 from ._drivers import KeyReused, NotInstalled, NoTransaction, Query, Statement, aexecute, execute, querying
 from ._guards import follow, guard_statement, refuse_after_late_commit
@@ -146,6 +147,8 @@ async def aremember(connection: Any, key: str, result: object) -> None:
 async def _guard(query: Query, connection: Any, lease: Holder | None, key: str | None, request: object) -> Guarded:
     """The last statement has the key. The names are sorted, so that two transactions never wait for each other."""
     call = current_call()
+    if isinstance(lease, SharedLease):
+        raise Invalid(f"a reader of {lease.name} must not write, so guard takes no SharedLease: use hf.lock")
     if lease is not None:
         return _guarded(await query(guard_statement(lease.name, lease.token, key, request, lease.ttl)))
     if call is None:
