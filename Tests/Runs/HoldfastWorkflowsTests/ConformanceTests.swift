@@ -15,7 +15,13 @@ import Testing
             case step, read, refuse, wait, start, enqueue, count, lock, retry, together, scope, cleanup
         }
 
+        enum LockForm: String, Decodable {
+            case exclusive, shared, reentrant, limited, slot, leader
+        }
+
         let `do`: Kind
+        let form: LockForm?
+        let inStep: Bool?
         let name: String?
         let with: String?
         let undo: Bool?
@@ -27,6 +33,8 @@ import Testing
         let code: [Instruction]
         let replay: [Instruction]?
         let lockTakenDuring: String?
+        let lockReadDuring: String?
+        let callerHoldsLock: Bool?
         let end: String
         let effects: [String]
         let runs: Int?
@@ -70,10 +78,32 @@ import Testing
                     } cleanup: {
                         try await run.step(name, with: argument, act)
                     }
-                case .lock: try await cluster.locks.withLock(id) { _ in try await play(body, in: run) }
+                case .lock where instruction.inStep == true:
+                    try await run.step(name) { () async throws -> Int in
+                        try await hold(instruction.form ?? .exclusive) { effects.add(argument) }
+                        return 0
+                    }
+                case .lock: try await hold(instruction.form ?? .exclusive) { try await play(body, in: run) }
                 case .retry: while (try? await play(body, in: run)) == nil {}
                 }
             }
+        }
+
+        func hold(_ form: Instruction.LockForm, _ body: @escaping @Sendable () async throws -> Void) async throws {
+            let locks = cluster.locks
+            switch form {
+            case .exclusive: try await locks.withLock(id) { _ in try await body() }
+            case .shared: try await locks.withSharedLock(id) { _ in try await body() }
+            case .reentrant: try await locks.withLock(id, reentrant: true) { _ in try await body() }
+            case .limited: try await locks.withLock(id, holdAtMost: .seconds(600)) { _ in try await body() }
+            case .slot: try await locks.withSlot(of: id, slots: 2) { _ in try await body() }
+            case .leader: try await Election(id, on: locks).lead { _ in try await body() }
+            }
+        }
+
+        func end(of scenario: Scenario) async throws -> String {
+            guard scenario.callerHoldsLock == true else { return try await end(of: scenario, scenario.code) }
+            return try await cluster.locks.withLock(id) { _ in try await end(of: scenario, scenario.code) }
         }
 
         func end(of scenario: Scenario, _ code: [Instruction]) async throws -> String {
@@ -81,13 +111,17 @@ import Testing
             do { _ = try await cluster.runs.run(workflow, "go", id: id) } catch { return Self.end("\(error)") }
             if let end = try await cluster.runs.end(of: id) { return Self.end(end.reason) }
             let open = try #require(try await cluster.runs.approvals(of: id).first)
-            if open.question.tool == scenario.lockTakenDuring { try await cluster.locks.withLock(id) { _ in } }
+            if open.question.tool == scenario.lockTakenDuring { try await hold(.exclusive) {} }
+            if open.question.tool == scenario.lockReadDuring { try await hold(.shared) {} }
             try await cluster.runs.decide(open.id, RunDecision(.approve(arguments: nil), by: "eve"))
             return try await end(of: scenario, scenario.replay ?? code)
         }
 
         private static func end(_ reason: String) -> String {
-            let signs = ["was free while the run waited": "gap", "has changed since": "changed", "sold out": "refused"]
+            let signs = [
+                "was free while the run waited": "gap", "has changed since": "changed", "sold out": "refused",
+                "a workflow's code cannot": "forbidden",
+            ]
             return signs.first { reason.contains($0.key) }?.value ?? reason
         }
     }
@@ -99,7 +133,7 @@ import Testing
             for (number, scenario) in scenarios.enumerated() {
                 let player = Player(cluster: cluster, id: "s\(number)")
                 let rule = Comment(rawValue: scenario.rule)
-                let end = try await player.end(of: scenario, scenario.code)
+                let end = try await player.end(of: scenario)
                 let runs = try await cluster.runs.list().count { $0.agent == "\(player.id)-other" }
                 let jobs = try await cluster.queue(player.id).counts().queued
                 #expect(end == scenario.end, rule)

@@ -15,6 +15,7 @@ ROOT = Path(__file__).parents[3]
 SCENARIOS = json.loads((ROOT / "Tests/Conformance/workflows.json").read_text())
 ENDS = {
     hf.LeaseLost: ("was free while the run waited", "gap"),
+    hf.Invalid: ("a workflow's code cannot", "forbidden"),
     hf.RunFailed: ("has changed since", "changed"),
     hf.StepFailed: ("sold out", "refused"),
 }
@@ -35,6 +36,20 @@ class Player:
 
     def refuse(self):
         raise hf.Refused("sold out")
+
+    def hold(self, form):
+        return {
+            "exclusive": hf.lock(self.name),
+            "shared": hf.shared_lock(self.name),
+            "reentrant": hf.lock(self.name, reentrant=True),
+            "limited": hf.lock(self.name, hold_at_most=600),
+            "slot": hf.semaphore(self.name, 2),
+            "leader": hf.Election(self.name).lead(),
+        }[form]
+
+    def act_under(self, form, argument):
+        with self.hold(form):
+            return self.act(argument)
 
     def play(self, run, code):
         for instruction in code:
@@ -64,8 +79,10 @@ class Player:
                         self.play(run, body)
                     finally:
                         run.step(self.act, argument, name=name)
+                case {"do": "lock", "inStep": True, "form": form, "name": name, "with": argument}:
+                    run.step(self.act_under, form, argument, name=name)
                 case {"do": "lock", "body": body}:
-                    with hf.lock(self.name):
+                    with self.hold(instruction.get("form", "exclusive")):
                         self.play(run, body)
                 case {"do": "retry", "body": body}:
                     while True:
@@ -86,9 +103,10 @@ class Player:
             return end
         else:
             return "completed"
-        if question.tool == scenario.get("lockTakenDuring"):
-            with hf.lock(self.name):
-                pass
+        for field, form in (("lockTakenDuring", "exclusive"), ("lockReadDuring", "shared")):
+            if question.tool == scenario.get(field):
+                with self.hold(form):
+                    pass
         self.client.approve(question)
         return self.end(scenario, scenario.get("replay", code))
 
@@ -97,7 +115,8 @@ class Player:
 def test_a_scenario_has_its_result(client, name, scenario):
     notes = client.map("holdfast/waiting-locks").range()
     player = Player(client, name)
-    assert player.end(scenario, scenario["code"]) == scenario["end"]
+    with hf.lock(name) if scenario.get("callerHoldsLock") else contextlib.nullcontext():
+        assert player.end(scenario, scenario["code"]) == scenario["end"]
     assert player.effects == scenario["effects"]
     assert client.count(name=f"{name}-other") == scenario.get("runs", 0)
     assert store("LLEN", f"rq:queue:{name}") == scenario.get("jobs", 0)
