@@ -110,6 +110,7 @@ nav:
   - Locks:
       - locks/locks-and-tokens.md
       - locks/fenced-resources.md
+      - locks/leases-and-migration.md
       - Why they are safe:
           - locks/protocol.md
           - Its model: model/README.md
