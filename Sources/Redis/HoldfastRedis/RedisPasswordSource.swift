@@ -6,7 +6,7 @@ import Synchronization
 ///
 /// All connections with this source share the last password. The source reads it again when a server refuses it, and at
 /// intervals while connections are open. These then authenticate again, so that they outlast their first token. If such
-/// a routine read fails, the last password stays.
+/// a routine read fails, the last password stays. A regular file is also read for each new connection.
 ///
 /// Errors never contain the password, a command, its output, or the text of an error that a closure has thrown.
 public final class RedisPasswordSource: Sendable {
@@ -31,6 +31,8 @@ public final class RedisPasswordSource: Sendable {
 
     /// How often open connections authenticate again.
     public let refreshInterval: Duration
+    /// Nil for a command or a closure.
+    let path: String?
     private let runtime: any Runtime
     private let read: @Sendable () async throws -> String
     private let state: Mutex<State> = Mutex(State())
@@ -38,10 +40,18 @@ public final class RedisPasswordSource: Sendable {
     /// - Parameters:
     ///   - refreshInterval: At least 1 s. Choose less than half of the time for which a token is still valid.
     ///   - read: Returns the current password. It is cancelled after 30 s.
-    public init(
+    public convenience init(
         refreshInterval: Duration = .seconds(60), runtime: any Runtime = LiveRuntime(),
         read: @escaping @Sendable () async throws -> String
     ) {
+        self.init(path: nil, refreshInterval: refreshInterval, runtime: runtime, read: read)
+    }
+
+    private init(
+        path: String?, refreshInterval: Duration, runtime: any Runtime,
+        read: @escaping @Sendable () async throws -> String
+    ) {
+        self.path = path
         self.refreshInterval = max(refreshInterval, Self.shortestInterval)
         self.runtime = runtime
         self.read = read
@@ -49,12 +59,8 @@ public final class RedisPasswordSource: Sendable {
 
     /// The content of a file, without the line ends around it.
     public static func file(_ path: String, refreshInterval: Duration = .seconds(60)) -> RedisPasswordSource {
-        RedisPasswordSource(refreshInterval: refreshInterval) {
-            let bytes: [UInt8]
-            do { bytes = try Linux.contents(ofFile: path, atMost: mostBytes + 1) } catch {
-                throw Failure(reason: "the file \(path) cannot be read (\(error))")
-            }
-            return try password(in: bytes, from: "the file \(path)")
+        RedisPasswordSource(path: path, refreshInterval: refreshInterval, runtime: LiveRuntime()) {
+            try password(inFile: path)
         }
     }
 
@@ -77,6 +83,14 @@ public final class RedisPasswordSource: Sendable {
             }
             return try password(in: bytes, from: "the command's output")
         }
+    }
+
+    private static func password(inFile path: String) throws -> String {
+        let bytes: [UInt8]
+        do { bytes = try Linux.contents(ofFile: path, atMost: mostBytes + 1) } catch {
+            throw Failure(reason: "the file \(path) cannot be read (\(error))")
+        }
+        return try password(in: bytes, from: "the file \(path)")
     }
 
     private static func password(in bytes: [UInt8], from origin: String) throws -> String {
@@ -106,6 +120,7 @@ public final class RedisPasswordSource: Sendable {
     /// Passes the password to `receiver`, at once or later on any thread.
     /// - Parameter isRefresh: Whether a password that has been known for a while is read again.
     func password(isRefresh: Bool = false, _ receiver: @escaping Receiver) {
+        if let current = readRegularFile() { return receiver(.success(current)) }
         let known: String? = state.withLock { state in
             let isOld: Bool = state.lastRead.map { $0.duration(to: runtime.now) >= refreshInterval / 2 } ?? true
             if let password = state.password, !(isRefresh && isOld) { return password }
@@ -117,6 +132,20 @@ public final class RedisPasswordSource: Sendable {
             return nil
         }
         if let known { receiver(.success(known)) }
+    }
+
+    /// Reads on the caller's thread, so a pipe, which may block, is left to ``update(notBefore:)``. So is a file that
+    /// is missing or empty: its error matters only when the last password no longer works.
+    private func readRegularFile() -> String? {
+        var status = stat()
+        guard let path, stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
+            let password = try? Self.password(inFile: path)
+        else { return nil }
+        state.withLock { state in
+            state.password = password
+            state.lastRead = runtime.now
+        }
+        return password
     }
 
     /// Makes the next connection wait for a new read.

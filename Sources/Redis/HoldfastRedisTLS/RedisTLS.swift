@@ -1,7 +1,5 @@
-import Foundation
 import HoldfastProcess
 public import HoldfastRedis
-import HoldfastRuntime
 import NIOCore
 import NIOSSL
 
@@ -63,73 +61,24 @@ public struct RedisTLS: Sendable, Hashable {
         }
     }
 
-    /// Reads the files once, for any number of connections.
+    /// Checks the files now, and reads them again for each new connection, so that they can be replaced while the
+    /// process runs. While a file cannot be used, attempts to connect fail with a message that names it.
     /// - Throws: `RedisError` with `invalidConfiguration`. The message names the file.
     public func makeProvider() throws(RedisError) -> NIOTransport.TLSProvider {
-        let context = try makeContext()
+        let contexts = TLSContextCache(self)
+        _ = try contexts.current()
         let override = serverName
         return { channel, host in
+            let context: NIOSSLContext
+            do throws(RedisError) { context = try contexts.current() } catch {
+                throw TLSErrorHandler.Failure(description: error.message)
+            }
             let name = override ?? host
             // An IP address cannot be asked for by name; the certificate is then held against the peer's address.
             let asked = name.flatMap { (try? SocketAddress(ipAddress: $0, port: 0)) == nil ? $0 : nil }
             let pipeline = channel.pipeline.syncOperations
             try pipeline.addHandler(NIOSSLClientHandler(context: context, serverHostname: asked))
             try pipeline.addHandler(TLSErrorHandler())
-        }
-    }
-
-    private func makeContext() throws(RedisError) -> NIOSSLContext {
-        var tls = TLSConfiguration.makeClientConfiguration()
-        tls.minimumTLSVersion = .tlsv12
-        // BoringSSL's own lists, and the keys that it leaves out: P-521 and Ed25519.
-        tls.curves = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
-        tls.verifySignatureAlgorithms = [
-            .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384,
-            .rsaPkcs1Sha384, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .rsaPkcs1Sha1, .ecdsaSecp521R1Sha512, .ed25519,
-        ]
-        switch trust {
-        case .system: break
-        case .authorities(let file):
-            tls.trustRoots = .certificates(
-                try Self.load(file, "certificates of authorities", Self.certificates))
-        case .dangerouslyTrustAnyServer: tls.certificateVerification = .none
-        }
-        if let identity {
-            let chain = try Self.load(identity.certificateFile, "the client's certificate", Self.certificates)
-            let key = try Self.load(identity.keyFile, "the client's key") {
-                try NIOSSLPrivateKey(bytes: $0, format: $1)
-            }
-            tls.certificateChain = chain.map { .certificate($0) }
-            tls.privateKey = .privateKey(key)
-        }
-        do {
-            return try NIOSSLContext(configuration: tls)
-        } catch {
-            let problem = TLSFailure.sentence(for: error)
-            throw RedisError(.invalidConfiguration, .notSent, "the TLS settings are not usable: \(problem)")
-        }
-    }
-
-    private static func certificates(
-        _ bytes: [UInt8], _ format: NIOSSLSerializationFormats
-    ) throws -> [NIOSSLCertificate] {
-        format == .pem
-            ? try NIOSSLCertificate.fromPEMBytes(bytes) : [try NIOSSLCertificate(bytes: bytes, format: format)]
-    }
-
-    /// Reads PEM as editors save it, or DER, which Windows exports.
-    private static func load<Part>(
-        _ file: String, _ what: String, _ read: ([UInt8], NIOSSLSerializationFormats) throws -> Part
-    ) throws(RedisError) -> Part {
-        func refuse(_ reason: String) -> RedisError {
-            RedisError(.invalidConfiguration, .notSent, "\(file) cannot be read as \(what): \(reason)")
-        }
-        guard let data = FileManager.default.contents(atPath: file) else {
-            throw refuse("it cannot be opened, or is no regular file")
-        }
-        let bytes = (try? String(given: data)).map { Array($0.utf8) } ?? Array(data)
-        do { return try read(bytes, bytes.contains(Array("-----BEGIN".utf8)) ? .pem : .der) } catch {
-            throw refuse("it must be PEM or DER, without a pass phrase, and a key must be plain RSA, ECDSA or Ed25519")
         }
     }
 }

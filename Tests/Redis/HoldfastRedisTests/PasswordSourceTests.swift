@@ -33,6 +33,46 @@ import Testing
         }
     }
 
+    @Test func aNewConnectionReadsTheFileAndIsNeverRefused() async throws {
+        try await RedisServer.with(["--requirepass", "old"]) { server in
+            let path = server.directory + "/password"
+            try "old".write(toFile: path, atomically: true, encoding: .utf8)
+            try await withClient(configuration(server, .file(path, refreshInterval: .seconds(3600)))) { client in
+                try await client.send(RedisCommand("CONFIG", "SET", "requirepass", "new"))
+                try "new".write(toFile: path, atomically: true, encoding: .utf8)
+                _ = try await client.withBlockingConnection { try await $0.send(RedisCommand("PING")) }
+                #expect(try await client.send(RedisCommand("ACL", "LOG")).array?.isEmpty == true)
+            }
+        }
+    }
+
+    @Test func aMissingOrHalfWrittenFileIsNamedUntilItIsWhole() async throws {
+        try await RedisServer.with(["--requirepass", "old"]) { server in
+            let path = server.directory + "/password"
+            try "old".write(toFile: path, atomically: true, encoding: .utf8)
+            let failures = Log<String>()
+            let client = RedisClient(
+                configuration(server, .file(path)),
+                observe: { if case .attemptFailed(let error, _) = $0 { failures.add(error.message) } })
+            try await client.ready()
+            try FileManager.default.removeItem(atPath: path)
+            // The last password serves as long as the server takes it.
+            let lent = try await client.withBlockingConnection { try await $0.send(RedisCommand("PING")) }
+            #expect(lent.text == "PONG")
+            try await client.send(RedisCommand("CONFIG", "SET", "requirepass", "s3cret-in-full"))
+            _ = try? await client.send(RedisCommand("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "no"))
+            await failures.wait(for: { $0.contains("\(path) cannot be read") })
+            try "".write(toFile: path, atomically: true, encoding: .utf8)
+            await failures.wait(for: { $0.contains("\(path) is empty") })
+            try "s3cret".write(toFile: path, atomically: true, encoding: .utf8)
+            try await eventually { failures.all.last?.hasSuffix("which was read from \(path)") == true }
+            try "s3cret-in-full".write(toFile: path, atomically: true, encoding: .utf8)
+            #expect(try await client.send(RedisCommand("PING").idempotent).text == "PONG")
+            #expect(!failures.all.joined().contains("s3cret"))
+            await client.close()
+        }
+    }
+
     @Test func anOpenConnectionSendsTheNewTokenAndOutlastsAWrongOne() async throws {
         try await RedisServer.with(["--user", "app", "on", ">first", "~*", "+@all"]) { server in
             let token = Mutex("first")

@@ -24,6 +24,7 @@ struct Handshake {
     let commands: [[UInt8]]
     private let server: String
     private let password: String?
+    private let passwordFile: String?
     private var answered = 0
     private var info: ServerInfo?
     private var digests: [String] = []
@@ -33,6 +34,7 @@ struct Handshake {
     init(_ configuration: RedisConfiguration, scripts: [RedisScript]) {
         server = configuration.address.description
         password = configuration.password
+        passwordFile = configuration.passwordSource?.path
         var steps: [Step] = []
         var commands: [[UInt8]] = []
         if let password = configuration.password {
@@ -88,7 +90,8 @@ struct Handshake {
             let start: Substring = password?.prefix(16) ?? ""
             let quote: Range<String.Index>? = start.isEmpty ? nil : text.firstRange(of: start)
             let shown: String = quote.map { text[..<$0.lowerBound] + "…" } ?? text
-            return refuse("the credentials were refused (\(shown)): check user and password")
+            let origin = passwordFile.map { ", which was read from \($0)" } ?? ""
+            return refuse("the credentials were refused (\(shown)): check user and password\(origin)")
         case (_, .error(let text)) where text.hasPrefix("NOAUTH"):
             return refuse("the server requires a password: give one in the URL")
         case (.select(let number), .error(let text)): return refuse("database \(number) was refused: \(text)")

@@ -8,6 +8,8 @@ public struct SentinelConfiguration: Sendable, Hashable {
     public var username: String?
     /// The password of the Sentinels. They never get the password of the primary.
     public var password: String?
+    /// Supplies a password of the Sentinels that changes. If it is set, ``password`` is not used.
+    public var passwordSource: RedisPasswordSource?
 
     public init(addresses: [RedisAddress], name: String) {
         self.addresses = addresses
@@ -47,6 +49,7 @@ extension RedisConfiguration {
         (sentinels?.addresses ?? []).map { address in
             var sentinel: RedisConfiguration = RedisConfiguration(address: address)
             (sentinel.secure, sentinel.username, sentinel.password) = (secure, sentinels?.username, sentinels?.password)
+            sentinel.passwordSource = sentinels?.passwordSource
             // A Sentinel that hangs must not delay the others' word for long.
             sentinel.connectTimeout = min(connectTimeout / 2, .seconds(2))
             sentinel.commandTimeout = min(commandTimeout, .seconds(2))

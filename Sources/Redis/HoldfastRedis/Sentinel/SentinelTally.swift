@@ -48,7 +48,8 @@ struct SentinelTally {
         for case .failure(let error)? in reports { failures.append(error) }
         if let refusal = failures.first(where: { $0.code == .handshakeRefused }) {
             let advice: String =
-                refusal.message.contains("password") ? "; that of Sentinels goes into ?sentinel_password=" : ""
+                refusal.message.contains("password")
+                ? "; that of Sentinels comes from ?sentinel_password= or HOLDFAST_SENTINEL_PASSWORD_FILE" : ""
             return RedisError(.handshakeRefused, .notSent, refusal.message + advice, server: refusal.server)
         }
         let reason: String = failures.first.map { " (\($0.server): \($0.message))" } ?? " yet"
