@@ -24,8 +24,9 @@ struct Script {
                 token: token, until: until.map { $0 * 1_000_000 }, client: client))
     }
 
-    mutating func witness(_ f: String, _ value: HistoryValue, at time: Int64 = 1000) {
-        events.append(HistoryEvent(time: time * 1_000_000, process: .witness, type: .info, f: f, value: value))
+    mutating func witness(_ f: String, _ value: HistoryValue, at time: Int64 = 1000, error: String? = nil) {
+        events.append(
+            HistoryEvent(time: time * 1_000_000, process: .witness, type: .info, f: f, value: value, error: error))
     }
 
     mutating func nemesis(_ f: String, _ value: HistoryValue, at time: Int64) {

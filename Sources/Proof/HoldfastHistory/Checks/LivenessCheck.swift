@@ -17,7 +17,7 @@ public enum LivenessCheck {
     }
 
     private static func checkGrants(_ history: History, _ limit: Duration, _ judgement: inout Judgement) {
-        let healed = history.faults.map { max($0.began, $0.ended ?? $0.began) }.max() ?? 0
+        let healed = history.healed
         // An acquisition is told when it has ended, a search when it begins: who waits for ever is seen by that.
         let requests = history.operations(HistoryFunction.acquire) + history.operations(HistoryFunction.seek)
         let byLock = Dictionary(grouping: requests.filter { !isDead($0, in: history) }, by: \.key)

@@ -74,6 +74,9 @@ public struct History: Sendable, Hashable {
     /// The time of the last event.
     public var end: Int64 { events.last?.time ?? 0 }
 
+    /// When the last fault ended; 0 if there was none.
+    var healed: Int64 { faults.map { max($0.began, $0.ended ?? $0.began) }.max() ?? 0 }
+
     private static func pair(_ events: [HistoryEvent]) throws(HistoryError) -> [HistoryOperation] {
         var operations: [HistoryOperation] = []
         var pending: [Int: Int] = [:]

@@ -100,6 +100,13 @@ public enum HistoryFunction {
     /// The application's check has ended: `["check", exit status or null, [line of its output, …]]`.
     package static let checked: String = "checked"
 
+    // MARK: What an operator saw
+
+    /// The doctor's answer before a step of maintenance: `[step, milliseconds waited]`; with an error if it objects.
+    public static let doctor: String = "doctor"
+    /// A move has ended: `[client with the old list of nodes, …]`; with an error if it has failed.
+    public static let moved: String = "moved"
+
     // MARK: What was done to the system
 
     /// A fault begins, or happens in one moment: `[number, kind, target, detail]`.
