@@ -19,6 +19,9 @@ import Testing
         for mutation in ScriptMutation.lineOff {
             #expect(LockScripts.together.source.contains(mutation.line), "\(mutation.line)")
         }
+        for mutation in ScriptMutation.restoreOff {
+            #expect(LockScripts.restore.source.contains(mutation.line), "\(mutation.line)")
+        }
         for mutation in ScriptMutation.versionOff {
             #expect(LockScripts.closeClaims.source.contains(mutation.line), "\(mutation.line)")
         }
@@ -34,6 +37,7 @@ import Testing
         let all =
             ScriptMutation.naiveToken + ScriptMutation.countedOut + ScriptMutation.staleCompletion
             + ScriptMutation.ownerOff + ScriptMutation.versionOff + ScriptMutation.claimOff
+            + ScriptMutation.restoreOff
         for mutation in all {
             #expect(mutation.replacement.utf8.count <= mutation.line.utf8.count)
         }

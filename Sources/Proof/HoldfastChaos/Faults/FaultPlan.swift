@@ -24,6 +24,8 @@ struct FaultPlan: Sendable, Hashable {
         case links([Link], LinkFault, span: Duration)
         /// Does it to the store's primary.
         case store(FaultSpec.Kind, span: Duration, FaultSpec.Restart)
+        /// Takes a step of an operator on these nodes.
+        case maintenance(FaultSpec.Kind, [Int], span: Duration)
     }
 
     /// The connection of a worker's place to a node.
@@ -38,6 +40,8 @@ struct FaultPlan: Sendable, Hashable {
         case store
         /// Each waits for another worker to take the lock, so they must not pause all workers together.
         case pausesInCode
+        /// Each waits for the doctor.
+        case maintenance
     }
 
     struct Entry: Sendable, Hashable {
@@ -59,6 +63,7 @@ struct FaultPlan: Sendable, Hashable {
         var series: Series? {
             switch fault {
             case .store: .store
+            case .maintenance: .maintenance
             case .pauseWorker(let point?, _) where point == Points.inside || Points.isOwn(point): .pausesInCode
             default: nil
             }
@@ -72,7 +77,7 @@ struct FaultPlan: Sendable, Hashable {
             case .killNodes(_, _, let restart): "back with \(restart.words)"
             case .stranger(let list, _): "\(list.rawValue) list"
             case .store(.kill, _, let restart): "back with \(restart.words)"
-            case .pauseNodes, .clocks, .nodes, .links, .store: ""
+            case .pauseNodes, .clocks, .nodes, .links, .store, .maintenance: ""
             }
         }
     }
@@ -90,13 +95,27 @@ struct FaultPlan: Sendable, Hashable {
             for (index, moment) in moments.enumerated() {
                 let drawn = Self.draw(spec.spans[index % spec.spans.count], &random)
                 let fault = Self.fault(
-                    spec, index, span: Self.fits(spec.target) ? min(drawn, moment.room) : drawn, scenario.topology,
+                    spec, index, span: Self.fits(spec) ? min(drawn, moment.room) : drawn, scenario.topology,
                     &random)
                 entries.append(Entry(number: 0, at: moment.at, title: spec.title, fault: fault))
             }
         }
         entries.sort { $0.at < $1.at }
         for index in entries.indices { entries[index].number = index + 1 }
+        rollThroughNodes(scenario)
+    }
+
+    /// Lets maintenance go from the first drawn node to the next ones in turn. A lease would survive any number of
+    /// reboots of one node, even if it never returned there.
+    private mutating func rollThroughNodes(_ scenario: Scenario) {
+        let rolling = scenario.faults.filter { $0.kind.stopsOneNode && $0.target == .node }.map(\.title)
+        var previous: Int?
+        for index in entries.indices where rolling.contains(entries[index].title) {
+            guard case .maintenance(let kind, let drawn, let span) = entries[index].fault else { continue }
+            let node = previous.map { ($0 + 1) % scenario.topology.nodes } ?? drawn[0]
+            entries[index].fault = .maintenance(kind, [node], span: span)
+            previous = node
+        }
     }
 
     /// How many entries there are of each kind.
@@ -106,7 +125,8 @@ struct FaultPlan: Sendable, Hashable {
     var tallies: [FaultTally] { titles.map { FaultTally($0, of: self) } }
 
     /// Whether faults of this kind follow each other without overlap: what strikes a minority must not add up to more.
-    private static func fits(_ target: FaultSpec.Target) -> Bool { target != .worker }
+    /// Steps of maintenance wait for each other instead.
+    private static func fits(_ spec: FaultSpec) -> Bool { spec.target != .worker && !spec.kind.isOfMaintenance }
 
     /// When, and for how long until the next may come.
     private static func moments(
@@ -148,6 +168,7 @@ struct FaultPlan: Sendable, Hashable {
         }
         // The same for all workers.
         let nodes = groups[0]
+        if spec.kind.isOfMaintenance { return .maintenance(spec.kind, nodes, span: span) }
         switch spec.kind {
         case .pause: return .pauseNodes(nodes, span: span)
         case .clockForward: return .clocks(nodes, spec.kind, shift: spec.extent, rate: 1, span: span)
@@ -174,6 +195,7 @@ struct FaultPlan: Sendable, Hashable {
         case .node: return some(1)
         case .minority: return some(topology.nodes - majority)
         case .majority: return some(majority)
+        case .all: return some(topology.nodes)
         case .ring:
             let lost = topology.nodes - majority
             return (0..<topology.workers).map { worker in

@@ -7,6 +7,10 @@ struct FaultTools: Sendable {
     var clocks: Clocks?
     var disks: Disks?
     var kernel: KernelNetwork?
+    var inventory: NodeInventory?
+
+    /// Leaves out the spare servers, until a move has added them to the clients' list.
+    func listed<Node>(_ nodes: [Node]) -> [Node] { Array(nodes.prefix(inventory?.count ?? nodes.count)) }
 }
 
 /// How to make a worker that is none of the fleet's.

@@ -5,7 +5,8 @@ import HoldfastRuntime
 
 extension Injector {
     func killNodes(
-        _ entry: FaultPlan.Entry, _ indices: [Int], span: Duration, _ restart: FaultSpec.Restart
+        _ entry: FaultPlan.Entry, _ indices: [Int], span: Duration, _ restart: FaultSpec.Restart,
+        as kind: FaultSpec.Kind = .kill
     ) async {
         let nodes = indices.map { ground.members[$0] }
         let names = nodes.map(\.name)
@@ -21,7 +22,7 @@ extension Injector {
         }
         var earlier: [String?] = []
         for node in nodes { earlier.append(await runID(of: node)) }
-        note(entry, .kill, title, "SIGKILL, back after \(span.milliseconds) ms with \(restart.words)")
+        note(entry, kind, title, "SIGKILL, back after \(span.milliseconds) ms with \(restart.words)")
         for node in nodes { await node.kill() }
         let areDown = nodes.allSatisfy { $0.pid == nil }
         try? await runtime.sleep(for: span)
@@ -38,12 +39,14 @@ extension Injector {
         if areDown, areNew { confirm(entry, "the processes ended, and servers with other run ids answer") }
     }
 
-    func pause(_ entry: FaultPlan.Entry, _ nodes: [ClusterMember], span: Duration) async {
+    func pause(
+        _ entry: FaultPlan.Entry, _ nodes: [ClusterMember], span: Duration, as kind: FaultSpec.Kind = .pause
+    ) async {
         let names = nodes.map(\.name)
         let title = names.joined(separator: " ")
         guard await occupyInTurn(names, for: entry, title) else { return }
         defer { free(names) }
-        note(entry, .pause, title, "SIGSTOP for \(span.milliseconds) ms")
+        note(entry, kind, title, "SIGSTOP for \(span.milliseconds) ms")
         for node in nodes { await node.pause() }
         if nodes.allSatisfy({ $0.status.state == .paused }) { confirm(entry, "the kernel lists them as stopped") }
         try? await runtime.sleep(for: span)

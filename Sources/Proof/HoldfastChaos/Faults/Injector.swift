@@ -11,6 +11,8 @@ final class Injector: Sendable {
         var struck: Set<String> = []
         var latest = ""
         var isDone: Bool = false
+        /// Whether a step of maintenance has failed, after which an operator takes no further one.
+        var isHalted: Bool = false
     }
 
     let state: Mutex<State>
@@ -21,7 +23,7 @@ final class Injector: Sendable {
     let strangers: Strangers
     let orders: ChaosOrders
     let runtime: any Runtime
-    private let history: HistoryWriter
+    let history: HistoryWriter
     let plan: FaultPlan
     let seed: UInt64
     let holders: Holders
@@ -92,6 +94,7 @@ final class Injector: Sendable {
         case .nodes(let nodes, let kind, let span): await dropPackets(entry, nodes, kind, span: span)
         case .store(let kind, let span, let restart): await strikeStore(entry, kind, span: span, restart)
         case .stranger(let list, let span): await letJoin(entry, list, span: span)
+        case .maintenance(let kind, let nodes, let span): await maintain(entry, kind, nodes, span: span)
         }
     }
 

@@ -55,7 +55,7 @@ enum Points {
         case .jobs: [begun, effected] + ofPrograms
         case .agents: ofLocks + [decided, acted, opened, committed]
         case .races: ofLocks + [decided, acted, sending, stored]
-        case .counter, .election, .readers: ofLocks + [raised, written]
+        case .counter, .election, .leader, .readers: ofLocks + [raised, written]
         }
     }
 

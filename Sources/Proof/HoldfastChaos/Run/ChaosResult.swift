@@ -190,6 +190,9 @@ extension Guarantee {
                 history, mostTurns: 2 * scenario.workload.concurrency * scenario.workload.concurrency,
                 margin: .milliseconds(500), aftermath: .seconds(3))
         case .liveness: LivenessCheck.judge(history, within: scenario.budget.recovery)
+        case .leader: LeaderCheck.judge(history, ttl: scenario.workload.lockTTL, within: scenario.budget.recovery)
+        case .freeLocks: FreeLockCheck.judge(history, within: scenario.budget.recovery)
+        case .maintenance: MaintenanceStepCheck.judge(history)
         }
     }
 }

@@ -57,8 +57,8 @@ public struct ChaosRun: Sendable {
         }
         watch(ChaosSnapshot())
         var configuration = ClusterConfiguration(
-            nodes: options.nodes == nil ? scenario.topology.nodes : 0, stores: options.store == nil ? 1 : 0,
-            directory: directory + "/cluster")
+            nodes: options.nodes == nil ? scenario.topology.nodes + scenario.spareNodes : 0,
+            stores: options.store == nil ? 1 : 0, directory: directory + "/cluster")
         if options.store == nil {
             (configuration.replicas, configuration.shards) = (scenario.topology.replicas, scenario.topology.shards)
             configuration.partitions = scenario.topology.partitions
@@ -110,6 +110,10 @@ public struct ChaosRun: Sendable {
                 tools.disks = try await Disks.prepare(nodes: nodes, in: directory)
                 tools.disks?.equip(&configuration)
             }
+            if kinds.contains(where: \.isOfMaintenance) {
+                tools.inventory = try NodeInventory(nodes: nodes, password: runtime.randomHex(bytes: 16), in: directory)
+                tools.inventory?.equip(&configuration)
+            }
         }
         if kinds.contains(where: \.isOfKernel) { tools.kernel = await KernelNetwork.prepare() }
         return tools
@@ -121,11 +125,12 @@ public struct ChaosRun: Sendable {
         // Nodes that were given are somebody's cluster already.
         if !ground.members.isEmpty {
             _ = try await LockCluster.initialize(
-                try LockClusterConfiguration(urls: ground.nodeURLs),
-                maximumTTL: scenario.application == nil ? scenario.workload.lockTTL * 2 : .seconds(60), runtime: runtime
-            )
+                try LockClusterConfiguration(urls: prepared.listed(ground.nodeURLs)),
+                maximumTTL: scenario.application == nil ? scenario.workload.maximumTTL : .seconds(60), runtime: runtime)
         }
-        try WorkerSettings(scenario.workload, store: ground.store, mutant: options.mutant).save(in: directory)
+        var settings = WorkerSettings(scenario.workload, store: ground.store, mutant: options.mutant)
+        settings.passwordFile = prepared.inventory?.passwordFile
+        try settings.save(in: directory)
         let history = try HistoryWriter(
             path: "\(directory)/history/chaos.jsonl", client: "chaos", number: 0, runtime: runtime)
         var tools = prepared
@@ -176,7 +181,7 @@ public struct ChaosRun: Sendable {
             try RaceDriver(
                 workload, seed: options.seed, store: store, directory: directory, history: history, runtime: runtime)
         case .jobs: try JobDriver(workload, seed: options.seed, store: store, history: history, runtime: runtime)
-        case .counter, .election, .readers:
+        case .counter, .election, .leader, .readers:
             try RegisterDriver(workload, store: store, history: history, runtime: runtime)
         }
     }

@@ -91,7 +91,7 @@ final class ChaosStage: Sendable {
         }
         await faults
         phase.withLock { $0 = .draining }
-        if scenario.guarantees.contains(.liveness) { try await recover() }
+        if scenario.guarantees.contains(.liveness) || scenario.workload.kind == .leader { try await recover() }
         let isDrained = try await drain()
         return End(isDrained: isDrained, stuck: await fleet.stop(grace: .seconds(12)))
     }
@@ -125,7 +125,8 @@ final class ChaosStage: Sendable {
     private func recover() async throws {
         let healed = runtime.now
         let deadline = healed.advanced(by: scenario.budget.recovery + .seconds(1))
-        while runtime.now < deadline, try !holders.areAllGranted(since: healed) {
+        let hasLeaders = scenario.workload.kind == .leader
+        while runtime.now < deadline, try !holders.areAllGranted(since: healed, orRenewed: hasLeaders) {
             try await runtime.sleep(for: .milliseconds(50))
         }
     }
@@ -160,7 +161,7 @@ final class ChaosStage: Sendable {
     }
 
     @Sendable private func workerCommand(_ name: String, _ number: Int, _ place: Int) -> Command {
-        let nodes: [String] = options.nodeURLs(linked: tools.links?.urls(for: place) ?? ground.nodeURLs)
+        let nodes = options.nodeURLs(linked: tools.links?.urls(for: place) ?? tools.listed(ground.nodeURLs))
         guard let application = scenario.application else { return workerCommand(name, number, nodes: nodes) }
         return application.command(
             application.worker, as: name, run: directory, nodes: nodes, store: ground.store, seed: options.seed)

@@ -20,6 +20,8 @@ final class Fleet: Sendable {
         var isStopping = false
         var grace: Duration = .zero
         var started = 0
+        /// The workers that were asked to end, so that others replace them.
+        var restarted: Set<String> = []
     }
 
     private let state = Mutex(State())
@@ -84,7 +86,7 @@ final class Fleet: Sendable {
             }
             if done { return }
             // A worker that ends by itself, or crashes, again and again, would only be hidden by replacing it.
-            if status != .signalled(Signal.kill.rawValue) {
+            if status != .signalled(Signal.kill.rawValue), !state.withLock({ $0.restarted.contains(name) }) {
                 guard mayEnd() else { throw ChaosError("the worker \(name) ended by itself (\(status))") }
                 try? await runtime.sleep(for: .milliseconds(200))
             }
@@ -96,6 +98,12 @@ final class Fleet: Sendable {
 
     /// Processes started so far.
     var started: Int { state.withLock { $0.started } }
+
+    /// Asks these workers to finish, and returns when they have ended. New ones take their places.
+    func restart(_ members: [Member], grace: Duration) async {
+        state.withLock { $0.restarted.formUnion(members.map(\.name)) }
+        _ = await members.concurrentMap { await $0.process.terminate(grace: grace) }
+    }
 
     /// Asks all to finish and replaces none from now on; ``run()`` then returns. Those that have not ended after
     /// `grace` are killed.

@@ -14,6 +14,8 @@ final class Holders: Sendable {
         var used: [String: Int64] = [:]
         /// By lock: when it was granted last.
         var granted: [String: Instant] = [:]
+        /// By lock: when its lease was renewed last.
+        var renewed: [String: Instant] = [:]
         /// By worker: when the leases of the locks in ``kept`` end, by lock.
         var ends: [String: [String: Int64]] = [:]
     }
@@ -31,10 +33,12 @@ final class Holders: Sendable {
     }
 
     /// Whether every lock that was ever granted was granted again after `moment`; no, as long as none ever was.
-    func areAllGranted(since moment: Instant) throws(HistoryError) -> Bool {
+    /// - Parameter orRenewed: Whether a renewal counts too, for locks that do not change hands.
+    func areAllGranted(since moment: Instant, orRenewed: Bool = false) throws(HistoryError) -> Bool {
         try state.withLock { state throws(HistoryError) in
             try Self.update(&state)
-            return !state.granted.isEmpty && state.granted.values.allSatisfy { $0 > moment }
+            let latest = state.granted.merging(orRenewed ? state.renewed : [:]) { max($0, $1) }
+            return !latest.isEmpty && latest.values.allSatisfy { $0 > moment }
         }
     }
 
@@ -54,6 +58,14 @@ final class Holders: Sendable {
         }
     }
 
+    /// When the lease of this lock's newest holder ends; nil if nobody holds it.
+    func leaseEnd(ofLock lock: String) -> Instant? {
+        state.withLock { state in
+            guard (try? Self.update(&state)) != nil, let holder = state.newest[lock] else { return nil }
+            return state.ends[holder.worker]?[lock].map(Instant.init(nanoseconds:))
+        }
+    }
+
     private static func update(_ state: inout State) throws(HistoryError) {
         for event in try state.reader.next() {
             guard let worker = event.client, let lock = event.value[0].text, let token = event.value[1].number
@@ -63,6 +75,8 @@ final class Holders: Sendable {
                 state.newest[lock] = ChaosSnapshot.Holder(lock: lock, worker: worker, token: token)
                 state.kept[worker, default: [:]][lock] = token
                 state.granted[lock] = Instant(nanoseconds: event.time)
+            } else if event.f == HistoryFunction.renew, event.type == .ok {
+                state.renewed[lock] = Instant(nanoseconds: event.time)
             } else if event.f == HistoryFunction.release, event.type != .invoke {
                 if state.newest[lock]?.token == token { state.newest[lock] = nil }
                 state.kept[worker]?[lock] = nil

@@ -55,6 +55,22 @@ public struct FaultSpec: Sendable, Hashable {
         case reshardFix = "reshard-fix"
         /// A move of the store's partition stops halfway, the old shard fails over, and the move is finished.
         case reshardFailover = "reshard-failover"
+        /// A node is away for a time, and comes back with its data.
+        case reboot
+        /// A node is away for a time, and an empty server comes back at its address.
+        case replace
+        /// All nodes stand still, while the leaders' leases can survive that.
+        case freeze
+        /// The clients' password changes on the nodes and in their file, and their connections are closed.
+        case rotatePassword = "rotate-password"
+        /// The locks move to a cluster with two more nodes, and the workers are restarted with its list.
+        case move
+
+        /// Whether the fault is a step of an operator, who takes it only when the doctor allows it.
+        public var isOfMaintenance: Bool { stopsOneNode || [.freeze, .rotatePassword, .move].contains(self) }
+
+        /// Whether the fault is a step of maintenance in which one node goes down.
+        var stopsOneNode: Bool { self == .reboot || self == .replace }
 
         /// Whether the fault moves a partition of a Redis Cluster.
         public var isOfShards: Bool { self == .reshard || self == .reshardFix || self == .reshardFailover }
@@ -103,6 +119,8 @@ public struct FaultSpec: Sendable, Hashable {
         case minority
         /// The smallest number of nodes whose failure prevents a quorum.
         case majority
+        /// All lock nodes.
+        case all
         /// For links only: each worker can reach a different majority of the nodes.
         case ring
         /// The node with this name.
@@ -176,6 +194,7 @@ public struct FaultSpec: Sendable, Hashable {
         case .node: "\(kind.rawValue) node"
         case .minority: "\(kind.rawValue) minority of nodes"
         case .majority: "\(kind.rawValue) majority of nodes"
+        case .all: "\(kind.rawValue) all nodes"
         case .ring: "\(kind.rawValue) ring of links"
         case .store: "\(kind.rawValue) store"
         case .named(let name): "\(kind.rawValue) \(name)"

@@ -33,6 +33,9 @@ extension Scenario {
         if workload.kind == .counter, guarantees.contains(.leases) {
             doubts.append("leases needs renewals, and the workload counter holds its locks too briefly; use readers")
         }
+        if guarantees.contains(.freeLocks), budget.recovery >= workload.maximumTTL {
+            doubts.append("free-locks misses a blocked lock unless the recovery is shorter than twice lock-ttl")
+        }
         let killsWorkers: Bool = faults.contains { $0.kind == .kill && $0.target == .worker }
         if killsWorkers, workload.kind != .jobs, guarantees.contains(.liveness), workload.lockTTL >= budget.recovery {
             doubts.append("liveness fails if a killed holder's lease outlasts the recovery: make lock-ttl shorter")
@@ -53,6 +56,7 @@ extension Workload.Kind {
         case .fenceOff: self != .jobs && self != .races
         case .releaseWithoutCompare, .naiveToken, .rejoinAtOnce: self != .jobs
         case .countedOut: self == .readers
+        case .restoreOff, .releaseOnce: self == .leader
         case .lineOff: guarantees.contains(.order)
         case .keyOff, .staleCompletion: self == .jobs || self == .agents
         case .twoStepClaim: self == .jobs

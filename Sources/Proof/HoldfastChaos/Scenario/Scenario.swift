@@ -64,6 +64,9 @@ public struct Workload: Sendable, Hashable {
         case election
         /// Jobs that have one effect each.
         case jobs
+        /// Leaders stay in office while standbys compete for their locks. Each worker also takes short locks with the
+        /// longest TTL, on names that nobody else uses.
+        case leader
         /// Counters that most clients only read. They hold a shared lock for longer than its TTL, so they must renew
         /// it.
         case readers
@@ -77,6 +80,7 @@ public struct Workload: Sendable, Hashable {
             case .counter, .election, .readers:
                 [.tokens, .tenures, .leases, .updates, .linearizability, .liveness, .order]
             case .jobs: [.jobs]
+            case .leader: [.tokens, .tenures, .updates, .linearizability, .leader, .freeLocks, .maintenance]
             case .races: [.serializability, .runs, .effects, .tokens, .tenures]
             }
         }
@@ -98,13 +102,21 @@ public struct Workload: Sendable, Hashable {
     var lockPrefix = ""
     var registerPrefix = ""
 
-    public init(_ kind: Kind) { self.kind = kind }
+    /// The maximum TTL of the run's lock cluster.
+    var maximumTTL: Duration { lockTTL * 2 }
+
+    public init(_ kind: Kind) {
+        self.kind = kind
+        // This workload waits most of the time, so that several runs fit on one machine.
+        if kind == .leader { pause = .milliseconds(250) }
+    }
 }
 
 /// The guarantees that a scenario can check.
 public enum Guarantee: String, Sendable, Hashable, Codable, CaseIterable {
     case tokens, tenures, leases, acceptance, updates, ledger, linearizability, jobs, runs, effects, liveness, order
-    case serializability
+    case serializability, leader, maintenance
+    case freeLocks = "free-locks"
 }
 
 /// A protection that is switched off, to test whether the checkers detect its absence.
@@ -123,6 +135,10 @@ public enum Mutant: String, Sendable, Hashable, Codable, CaseIterable {
     case lineOff = "line-off"
     /// A lock node that has lost all data votes again immediately.
     case rejoinAtOnce = "rejoin-at-once"
+    /// A lease does not return to a node that votes again.
+    case restoreOff = "restore-off"
+    /// A release that was lost with its connection is not repeated.
+    case releaseOnce = "release-once"
     /// A worker takes a job from its queue, and registers only later that it has it.
     case twoStepClaim = "two-step-claim"
     /// A result is recorded even if the execution no longer owns the job.

@@ -85,6 +85,7 @@ extension Scenario {
             if application != nil, fault.kind == .pause, fault.target == .worker, record.node("points") == nil {
                 fault.points = [Points.inside]
             }
+            try checkMaintenance(fault, record)
             if !hasRun { try fault.checkReach(record, in: self) }
             faults.append(fault)
         }
@@ -263,12 +264,13 @@ extension FaultSpec {
         case "node": return .node
         case "minority": return .minority
         case "majority": return .majority
+        case "all": return .all
         case "ring": return .ring
         case "store": return .store
         default:
             guard text.hasPrefix("node-") else {
                 throw fields.complaint(
-                    "on", "worker, store, node, minority, majority, ring or a name such as node-2, not \(text)")
+                    "on", "worker, store, node, minority, majority, all, ring or a name such as node-2, not \(text)")
             }
             return .named(text)
         }

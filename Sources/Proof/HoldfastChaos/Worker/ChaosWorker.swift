@@ -61,11 +61,18 @@ public struct ChaosWorker: Sendable {
         await close(seat)
     }
 
-    /// The usual sockets, unless the run lacks a protection that is part of a script.
-    private func transport(
-        _ settings: WorkerSettings, _ mutations: [Mutant: [ScriptMutation]]
-    ) -> any ByteTransport {
-        settings.mutant.flatMap { mutations[$0] }.map { MutatingTransport($0) } ?? NIOTransport()
+    /// The usual sockets, unless the run lacks a protection that is part of what is sent to the lock nodes.
+    private func transport(_ mutant: Mutant?, label: String, _ runtime: any Runtime) -> any ByteTransport {
+        switch mutant {
+        case .naiveToken: MutatingTransport(ScriptMutation.naiveToken)
+        case .countedOut: MutatingTransport(ScriptMutation.countedOut)
+        case .lineOff: MutatingTransport(ScriptMutation.lineOff)
+        case .versionOff: MutatingTransport(ScriptMutation.versionOff)
+        case .claimOff: MutatingTransport(ScriptMutation.claimOff)
+        case .restoreOff: MutatingTransport(ScriptMutation.restoreOff)
+        case .releaseOnce: MutatingTransport(replacingLabel: label, runtime: runtime)
+        default: NIOTransport()
+        }
     }
 
     /// What a mutant does beside the work, until the task is cancelled.
@@ -97,7 +104,7 @@ public struct ChaosWorker: Sendable {
     private func work(_ seat: WorkerSeat) async throws {
         switch seat.settings.workload {
         case .agents: try await AgentWork(seat).run()
-        case .counter, .election, .readers: try await RegisterWork(seat).run()
+        case .counter, .election, .leader, .readers: try await RegisterWork(seat).run()
         case .races: try await RaceWork(seat).run()
         case .jobs: try await JobWork(seat).run()
         }
@@ -117,18 +124,14 @@ public struct ChaosWorker: Sendable {
         if nodes.isEmpty, settings.workload == .jobs { return nil }
         let recorder = LockRecorder(history: history)
         let thief = settings.mutant == .releaseWithoutCompare ? try BlindRelease(nodes, runtime: runtime) : nil
-        var configuration = try nodes.isEmpty ? storeAsNode(settings) : LockClusterConfiguration(urls: nodes)
+        var configuration =
+            try nodes.isEmpty
+            ? storeAsNode(settings) : NodeInventory.configuration(nodes, passwordFile: settings.passwordFile)
         // Both ways of asking, beside each other: they are promised to be as good.
         configuration.asks = number % 2 == 0 ? .all : .majority
         return try await LockCluster.connect(
             configuration, patience: patience,
-            transport: transport(
-                settings,
-                [
-                    .naiveToken: ScriptMutation.naiveToken, .countedOut: ScriptMutation.countedOut,
-                    .lineOff: ScriptMutation.lineOff, .versionOff: ScriptMutation.versionOff,
-                    .claimOff: ScriptMutation.claimOff,
-                ]),
+            transport: transport(settings.mutant, label: configuration.label, runtime),
             runtime: runtime, logger: log,
             observe: { event in
                 recorder.record(event)

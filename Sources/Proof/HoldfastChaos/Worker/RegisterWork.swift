@@ -20,21 +20,29 @@ struct RegisterWork: Sendable {
         let locks = try seat.lockCluster()
         try await withThrowingTaskGroup(of: Void.self) { group in
             for lane in 0..<seat.settings.concurrency {
-                group.addTask { try await self.work(locks, lane: lane) }
+                group.addTask { try await self.keepTrying { try await self.work(locks, lane: lane) } }
+            }
+            for key in 1...seat.settings.keys where seat.settings.workload == .leader {
+                group.addTask { try await self.keepTrying { try await self.lead(Self.counter(key), locks, key) } }
             }
             try await group.waitForAll()
         }
     }
 
     private func work(_ locks: LockCluster, lane: Int) async throws {
+        let name = Self.counter(Int(seat.runtime.randomBits() % UInt64(seat.settings.keys)) + 1)
+        switch seat.settings.workload {
+        case .election: try await lead(name, locks, lane)
+        case .leader: try await holdFreeLock(locks, lane)
+        case .readers where seat.runtime.randomBits() % 4 != 0: try await read(name, locks)
+        default: try await hold(name, locks)
+        }
+    }
+
+    private func keepTrying(_ body: () async throws -> Void) async throws {
         while !Task.isCancelled {
-            let name = Self.counter(Int(seat.runtime.randomBits() % UInt64(seat.settings.keys)) + 1)
             do {
-                switch seat.settings.workload {
-                case .election: try await lead(name, locks, lane)
-                case .readers where seat.runtime.randomBits() % 4 != 0: try await read(name, locks)
-                default: try await hold(name, locks)
-                }
+                try await body()
                 try await seat.runtime.sleep(for: .milliseconds(seat.settings.pause))
             } catch is LockError {
                 // Refused or lost: it is in the history, and tried again.
@@ -63,6 +71,21 @@ struct RegisterWork: Sendable {
         }
     }
 
+    /// Briefly holds a lock that only this lane uses. A grant that is left behind would block it for the longest TTL.
+    private func holdFreeLock(_ locks: LockCluster, _ lane: Int) async throws {
+        // The worker's successor goes on with the name, so that tokens are compared across a move.
+        let lock = try LockName("\(FreeLockCheck.prefix)\(seat.name.prefix { $0 != "." })-\(lane + 1)")
+        let ttl = Duration.milliseconds(seat.settings.maximumTTL)
+        try await seek(lock, atMost: seat.lockTTL) { seek in
+            try await locks.withLock(lock, ttl: ttl, wait: .upTo(seat.lockTTL)) { _ in
+                seek.end(.ok)
+                try await seat.runtime.sleep(for: seat.runtime.jitter(upTo: .milliseconds(80)))
+            }
+        }
+        // Some attempts must begin late in a stall, so that their connection times out before their release is sent.
+        try await seat.runtime.sleep(for: seat.runtime.jitter(upTo: .seconds(1)))
+    }
+
     /// Reads twice, with some time between: nobody may write meanwhile.
     private func read(_ name: String, _ locks: LockCluster) async throws {
         let lock = try lockName(name)
@@ -79,12 +102,17 @@ struct RegisterWork: Sendable {
         }
     }
 
-    /// A term of a few increments.
+    /// A term of a few increments; in the workload `leader`, one that lasts until the lease is lost.
     private func lead(_ name: String, _ locks: LockCluster, _ lane: Int) async throws {
         let election = Election(try lockName(name), on: locks, ttl: seat.lockTTL)
         try await seek(try lockName(name), atMost: seat.lockTTL * 2) { seek in
             try await election.lead(as: "\(seat.name)/\(lane)", wait: .upTo(seat.lockTTL * 2)) { leadership in
                 seek.end(.ok)
+                while seat.settings.workload == .leader {
+                    // A failed increment is in the history, and is no reason to resign.
+                    try? await increment(seat.settings.registerPrefix + name, under: leadership.term)
+                    try await seat.runtime.sleep(for: .milliseconds(seat.settings.pause))
+                }
                 for _ in 0..<5 {
                     try await increment(seat.settings.registerPrefix + name, under: leadership.term)
                     try await seat.runtime.sleep(for: seat.runtime.jitter(upTo: .milliseconds(40)))

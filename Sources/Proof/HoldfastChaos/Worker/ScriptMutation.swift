@@ -1,5 +1,6 @@
 import Glibc
 import HoldfastRedis
+import HoldfastRuntime
 import NIOCore
 
 /// Changes lines of scripts on their way to the servers: a mutant without a switch in what is shipped.
@@ -33,6 +34,11 @@ struct ScriptMutation: Sendable, Hashable {
     static let lineOff: [ScriptMutation] = [
         ScriptMutation(line: "earlier = left", replacement: ""),
         ScriptMutation(line: "if request and left * 2", replacement: "if false and left * 2"),
+    ]
+
+    /// `restore-off`: a node that lacks a renewed lease says that it has it, and does not take it again.
+    static let restoreOff: [ScriptMutation] = [
+        ScriptMutation(line: "if isComplete then return", replacement: "if true then return")
     ]
 
     /// `version-off`: a name keeps its version when it is written.
@@ -86,9 +92,17 @@ struct ScriptMutation: Sendable, Hashable {
 /// Sockets on which scripts are changed.
 struct MutatingTransport: ByteTransport {
     private let base = NIOTransport()
-    private let mutations: [ScriptMutation]
+    private let mutations: @Sendable () -> [ScriptMutation]
 
-    init(_ mutations: [ScriptMutation]) { self.mutations = mutations }
+    init(_ mutations: [ScriptMutation]) { self.mutations = { mutations } }
+
+    /// `release-once`: each connection puts a label of its own into the owner values. So a release that is repeated
+    /// after reconnecting frees nothing. Leaders have other labels, and are not affected.
+    init(replacingLabel label: String, runtime: any Runtime) {
+        mutations = {
+            [ScriptMutation(line: label, replacement: String(runtime.randomHex(bytes: 4).prefix(label.count)))]
+        }
+    }
 
     func makeStrand() -> any Strand { base.makeStrand() }
 
@@ -96,7 +110,7 @@ struct MutatingTransport: ByteTransport {
         _ address: RedisAddress, secure: Bool, timeout: Duration, on strand: any Strand,
         events: any ByteStreamEvents
     ) {
-        let tap = Tap(mutations, events)
+        let tap = Tap(mutations(), events)
         base.open(address, secure: secure, timeout: timeout, on: strand, events: tap)
     }
 

@@ -8,6 +8,8 @@ struct WorkerSettings: Sendable, Codable {
     /// Milliseconds.
     var lockTTL: Int64
     /// Milliseconds.
+    var maximumTTL: Int64
+    /// Milliseconds.
     var jobLease: Int64
     var keys: Int
     var concurrency: Int
@@ -16,11 +18,14 @@ struct WorkerSettings: Sendable, Codable {
     var lockPrefix: String
     var registerPrefix: String
     var mutant: Mutant?
+    /// The file with the password for the lock nodes; nil if they need none.
+    var passwordFile: String?
 
     init(_ workload: Workload, store: String, mutant: Mutant?) {
         self.workload = workload.kind
         self.store = store
         lockTTL = workload.lockTTL.milliseconds
+        maximumTTL = workload.maximumTTL.milliseconds
         jobLease = workload.jobLease.milliseconds
         keys = workload.keys
         concurrency = workload.concurrency
