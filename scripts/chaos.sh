@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Runs a battery of chaos scenarios with the program that is built. The exit status is that of `holdfast chaos run`.
-# Arguments: smoke, full or long; what follows is passed on. Reports go to .holdfast/chaos-report.
-# The smoke battery is a part of `make test-slow`.
+# Arguments: smoke, maintenance, full or long; what follows is passed on. Reports go to .holdfast/chaos-report.
+# The smoke battery is a part of `make test-slow`. HOLDFAST_PROGRAM names another program.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
-holdfast="$("$swift" build --show-bin-path)/holdfast"
+holdfast="${HOLDFAST_PROGRAM:-$("$swift" build --show-bin-path)/holdfast}"
 battery="${1:-smoke}"
 shift || true
 report=.holdfast/chaos-report
@@ -33,16 +33,40 @@ bounded() {
     exit "$status"
 }
 
+# Runs SEEDS seeds of a scenario that mostly waits, JOBS of them side by side. Each has a process of its own, so that
+# judging one history does not delay the faults of another run.
+side_by_side() { # scenario, options …
+    local scenario=$1 seeds=${SEEDS:-50} jobs=${JOBS:-4} job first=1 count pids=() pid status=0 result
+    shift
+    # Background jobs of a script ignore control-C.
+    trap 'kill "${pids[@]}" 2>/dev/null; wait; exit 130' INT TERM
+    for ((job = 0; job < jobs && job < seeds; job++)); do
+        count=$(((seeds + jobs - 1 - job) / jobs))
+        "$holdfast" chaos run "$scenario" --seed "$first" --seeds "$count" --report "$report/from-$first" "$@" &
+        pids+=($!)
+        first=$((first + count))
+    done
+    for pid in "${pids[@]}"; do
+        result=0
+        wait "$pid" || result=$?
+        # A violation outweighs a run without a verdict.
+        if ((result != 0 && status != 1)); then status=$result; fi
+    done
+    echo "chaos.sh: $seeds seeds took $SECONDS s, and ended with status $status; see $report"
+    exit "$status"
+}
+
 case "$battery" in
     smoke)
         # Locks and jobs, briefly, and those of their mutants that are found almost at once.
         bounded "$holdfast" chaos run chaos/counter.yml chaos/readers.yml chaos/jobs.yml --seconds 8 \
             --hunt fence-off --hunt counted-out --hunt key-off --hunt two-step-claim --report "$report" "$@"
         ;;
+    maintenance) side_by_side chaos/maintenance.yml --quiet "$@" ;;
     full) alone "$holdfast" chaos run chaos/*.yml --seeds 2 --mutants --report "$report" "$@" ;;
     long) alone "$holdfast" chaos run chaos/*.yml --seeds 40 --seconds 60 --mutants --report "$report" "$@" ;;
     *)
-        echo "chaos.sh: smoke, full or long, not $battery" >&2
+        echo "chaos.sh: smoke, maintenance, full or long, not $battery" >&2
         exit 2
         ;;
 esac
