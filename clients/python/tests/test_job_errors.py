@@ -62,6 +62,21 @@ def test_handlers_run_in_order_after_each_attempt_until_one_returns_false(queue,
     assert job.get_meta() == {"failures": 2}
 
 
+def test_a_job_runs_again_if_its_worker_dies_after_a_handler_has_saved_it(queue, worker, effects):
+    first = worker("--lease", "3s", *handlers("save", "hang_once"))
+    job = queue.enqueue("shop.tasks.flaky")
+    eventually(lambda: effects.lines("hangs"))
+    first.kill()
+    worker()
+    eventually(lambda: job.get_status() == "finished")
+
+
+def test_a_handler_that_enqueues_its_own_job_is_told_what_to_do(queue, worker):
+    queue.enqueue("shop.tasks.fail")
+    process = worker(*handlers("enqueue_again"), "--max-jobs", "1")
+    assert "give the job a Retry" in process.communicate(timeout=PATIENCE)[0]
+
+
 def test_a_handler_can_take_the_retries_away(queue, worker, effects):
     worker(*handlers("note", "give_up"))
     assert "customer 7" in ended(queue.enqueue("shop.tasks.fail", retry=Retry(3)))

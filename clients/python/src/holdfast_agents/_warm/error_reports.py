@@ -26,6 +26,7 @@ from .._bridge.connection import Message
 from ..errors import Invalid, describe
 
 _NOT_CALLED = "a wrapper around RQ's Worker.perform_job has not called the function: see the worker's standard error"
+_ENQUEUED = "which may not run again: give the job a Retry, or enqueue a new job"
 
 
 class _Worker(rq.Worker):
@@ -66,8 +67,9 @@ class ErrorReports:
 
     @functools.cached_property
     def _worker(self) -> _Worker:
+        handlers = [_restore_status, *self._handlers]
         # RQ changes the timeouts of the connection that it is given, so it gets one that is never used.
-        worker = _Worker([], connection=redis.Redis(), exception_handlers=self._handlers, prepare_for_work=False)
+        worker = _Worker([], connection=redis.Redis(), exception_handlers=handlers, prepare_for_work=False)
         worker.connection = self._connection()
         return worker
 
@@ -102,7 +104,14 @@ class ErrorReports:
             print(f"holdfast: the failure of the job {job.id} could not be reported:", file=sys.stderr)
             traceback.print_exc()
             return False
+        if job._status in (JobStatus.QUEUED, JobStatus.SCHEDULED):
+            print(f"holdfast: a handler has enqueued the running job {job.id}, {_ENQUEUED}", file=sys.stderr)
         return had_retries and not job.retries_left
+
+
+def _restore_status(job: Job, *failure: Any) -> None:
+    """Only Sentry needs the status `failed`. If a handler saved it and the worker died, the job would be lost."""
+    job._status = JobStatus.STARTED
 
 
 def _exception_handlers() -> list[Callable[..., Any]]:

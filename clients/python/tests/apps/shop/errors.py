@@ -1,7 +1,9 @@
 """Exception handlers as an application of RQ has them."""
 
+import time
 import traceback
 
+from rq import Queue
 from support import Ledger
 
 
@@ -21,6 +23,15 @@ def go_on(job, *failure):
 def save(job, kind, error, trace):
     job.meta["failures"] = job.meta.get("failures", 0) + 1
     job.save()
+
+
+def hang_once(job, *failure):
+    if Ledger().first_time("hangs"):
+        time.sleep(600)
+
+
+def enqueue_again(job, *failure):
+    Queue(job.origin, connection=job.connection, serializer="json").enqueue_job(job)
 
 
 def give_up(job, *failure):
