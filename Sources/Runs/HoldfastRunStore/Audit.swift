@@ -4,8 +4,8 @@ import HoldfastRuntime
 import HoldfastValues
 import Logging
 
-/// Records who has changed a run, as one event of the logger `holdfast.audit`. All its facts are metadata, and none is
-/// a text of the run.
+/// Records who has changed a run or revoked a lock, as one event of the logger `holdfast.audit`. All its facts
+/// are metadata, and none is a text of the run.
 package enum Audit {
     package enum Action: String, Sendable {
         case answer, cancel, resume, fork, delete, erase, attach
@@ -14,6 +14,7 @@ package enum Audit {
         case setCap = "set_cap"
         case removeCap = "remove_cap"
         case activateKey = "activate_key"
+        case revokeLock = "revoke_lock"
         case refuseToken = "refuse_token"
     }
 

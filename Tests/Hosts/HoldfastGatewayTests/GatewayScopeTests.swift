@@ -47,7 +47,7 @@ import Testing
             "POST /jobs/{job}/cancel", "POST /jobs/{job}/stop", "POST /jobs/{job}/requeue",
             "POST /queues/{queue}/pause", "POST /queues/{queue}/resume", "POST /queues/{queue}/requeue",
             "DELETE /v1/runs/{run}", "POST /v1/run-batches", "POST /run-batches", "POST /v1/erasures",
-            "POST /parked-runs",
+            "POST /parked-runs", "POST /locks/revoke",
             "PUT /v1/schedules/{schedule}", "DELETE /v1/schedules/{schedule}",
             "POST /schedules/{schedule}/pause", "POST /v1/schedules/{schedule}/pause",
             "POST /schedules/{schedule}/resume", "POST /v1/schedules/{schedule}/resume",

@@ -2,13 +2,14 @@ import ArgumentParser
 
 struct LocksCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "locks", abstract: "List held locks, or remove the counters of names no longer used.",
+        commandName: "locks", abstract: "List held locks, revoke one, or remove the counters of unused names.",
         discussion: """
             Without a subcommand, it lists the held locks: see 'holdfast locks list --help'.
 
             Examples:
               holdfast locks
+              holdfast locks revoke nightly-report
               holdfast locks forget --idle 7d
             """,
-        subcommands: [LocksList.self, LocksForget.self], defaultSubcommand: LocksList.self)
+        subcommands: [LocksList.self, LocksRevoke.self, LocksForget.self], defaultSubcommand: LocksList.self)
 }

@@ -9,7 +9,8 @@ struct LocksList: AsyncParsableCommand {
         discussion: """
             Asks every lock node and changes nothing. A lock is held if a majority of the nodes has it. If fewer nodes \
             have it, a client is acquiring it or has left it behind, or other nodes that have it do not answer. \
-            Clients that wait are listed in the order in which they will be served.
+            Clients that wait are listed in the order in which they will be served. A revoked lock is listed until its \
+            lease ends.
 
             Exit status: 69 if fewer than a majority of the nodes answered; held locks may then be missing from the \
             list.
@@ -25,7 +26,7 @@ struct LocksList: AsyncParsableCommand {
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
 
-    private enum Report {
+    enum Report {
         struct Lock: Encodable {
             struct Holding: Encodable {
                 var server: String
@@ -39,6 +40,7 @@ struct LocksList: AsyncParsableCommand {
             var token: FencingToken?
             var remainingSeconds: Double?
             var held: Bool
+            var revoked: Bool
             var nodes: [Holding]
         }
         struct Waiter: Encodable {
@@ -89,16 +91,7 @@ struct LocksList: AsyncParsableCommand {
         }
         try Output.standard.json(
             "locks", held.locks, before: ["complete": held.isComplete], after: ["nodes": nodes, "waiters": waiters]
-        ) { lock in
-            Report.Lock(
-                name: lock.name.text, owner: lock.owner, label: lock.label, mode: lock.mode, token: lock.token,
-                remainingSeconds: lock.remaining?.seconds, held: lock.isHeld,
-                nodes: lock.holdings.map {
-                    .init(
-                        server: held.nodes[$0.node].server, counter: $0.counter,
-                        remainingSeconds: $0.remaining?.seconds)
-                })
-        }
+        ) { Report.Lock($0, held.nodes) }
     }
 
     private static func lines(_ held: HeldLocks, _ palette: Palette) -> [String] {
@@ -116,18 +109,34 @@ struct LocksList: AsyncParsableCommand {
         return table.lines(palette)
     }
 
-    private static func holders(_ held: HeldLocks, _ palette: Palette) -> [String] {
+    static func holders(_ held: HeldLocks, _ palette: Palette) -> [String] {
         if held.locks.isEmpty { return held.sawMajority ? ["No lock is held."] : [] }
         var table = Table(["NAME", "OWNER", "MODE", "TOKEN", "LEFT", "NODES", "HELD"], right: [3, 4, 5])
         for lock in held.locks {
+            let state = !lock.isHeld ? "no majority" : lock.isRevoked ? "revoked" : "yes"
             table.add([
-                "\(lock.name)", "\(lock.label ?? String(lock.owner.prefix(8)))", "\(lock.mode.rawValue)",
+                "\(lock.name)", "\(lock.shownOwner)", "\(lock.mode.rawValue)",
                 "\(lock.token.map(\.description) ?? "-")",
                 "\(lock.remaining.map { "\($0.milliseconds) ms" } ?? "for ever")",
                 "\(lock.holdings.count)/\(held.nodes.count)",
-                lock.isHeld ? Table.Cell("yes", .green) : Table.Cell("no majority", .yellow),
+                Table.Cell(state, lock.isHeld && !lock.isRevoked ? .green : .yellow),
             ])
         }
         return table.lines(palette)
     }
+}
+
+extension LocksList.Report.Lock {
+    init(_ lock: HeldLock, _ nodes: [HeldLocks.Node]) {
+        self.init(
+            name: lock.name.text, owner: lock.owner, label: lock.label, mode: lock.mode, token: lock.token,
+            remainingSeconds: lock.remaining?.seconds, held: lock.isHeld, revoked: lock.isRevoked,
+            nodes: lock.holdings.map {
+                .init(server: nodes[$0.node].server, counter: $0.counter, remainingSeconds: $0.remaining?.seconds)
+            })
+    }
+}
+
+extension HeldLock {
+    var shownOwner: String { label ?? String(owner.prefix(8)) }
 }

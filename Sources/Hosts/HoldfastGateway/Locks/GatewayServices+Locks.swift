@@ -71,7 +71,7 @@ extension GatewayServices {
         ])
     }
 
-    private var lockCluster: (cluster: LockCluster, leases: DetachedLeases) {
+    var lockCluster: (cluster: LockCluster, leases: DetachedLeases) {
         get throws(Refusal) {
             guard let locks, let leases else {
                 throw Refusal(.serviceUnavailable, "no-nodes", "this gateway has no lock nodes: start it with --nodes")

@@ -26,15 +26,7 @@ extension Dashboard {
             switch try await act(call, form) {
             case .changed(let query): return Response(local: PageQuery(query).address("/effects"))
             case .question(let headline, let details):
-                // Without an action, the form goes to the same address again.
-                var page = Page(
-                    .effects, .wait, headline,
-                    """
-                    <p class="lead">Nothing has changed yet.</p>\(details)
-                    <form class="row confirm" method="post">\(form.selection.hiddenFields())
-                    <button class="main" name="confirmed" value="1">Confirm</button>
-                    <a class="button" href="/effects">Go back</a></form>
-                    """)
+                var page = Page(.effects, .wait, headline, form.confirmation(details, back: "/effects"))
                 page.caller = call.caller
                 return Response(page: page.markup, under: services.base)
             }
@@ -99,8 +91,6 @@ extension EffectScope {
 }
 
 extension Form {
-    fileprivate var isConfirmed: Bool { !self["confirmed"].isEmpty }
-
     fileprivate var cap: EffectCap {
         get throws {
             guard let most = Double(self["most"]) else {

@@ -2,7 +2,9 @@ import HoldfastLocks
 
 /// Are the locks healthy?
 extension Dashboard {
-    var lockEndpoints: [Endpoint] { [page("/locks", "The lock nodes, the held locks and who waits.", locks)] }
+    var lockEndpoints: [Endpoint] {
+        [page("/locks", "The lock nodes, the held locks and who waits.", locks), revocationEndpoint]
+    }
 
     @Sendable private func locks(_ call: Call) async throws -> Page {
         guard let report = try await health.read() else {
@@ -10,7 +12,8 @@ extension Dashboard {
                 .locks, .none, "This gateway has no lock nodes",
                 "<p class=\"lead\">Start it with --nodes to see them here.</p>")
         }
-        guard let diagnosis = report.diagnosis else { return storeLocks(report.held) }
+        let mayRevoke = call.caller.scopes.contains(.operate)
+        guard let diagnosis = report.diagnosis else { return storeLocks(report.held, mayRevoke: mayRevoke) }
         let findings = diagnosis.findings.filter { $0.severity > .ok }.sorted { $1.severity < $0.severity }
         let (tone, headline) = Self.verdict(diagnosis)
         let passed = diagnosis.findings.filter { $0.severity == .ok }
@@ -21,7 +24,7 @@ extension Dashboard {
             <ul class="nodes">\(Markup(diagnosis.nodes, Self.node))</ul>
             \(.when(!findings.isEmpty, "<h2>Findings</h2>\(Markup(findings) { Self.finding($0, diagnosis) })"))
             <h2>Held locks</h2>
-            \(Self.table(report.held))
+            \(Self.table(report.held, mayRevoke: mayRevoke))
             \(.when(!report.held.waiters.isEmpty, "<h2>Waiting</h2>\(Self.table(report.held.waiters))"))
             <h2>Checks</h2>
             <details><summary>\(passed.count.of("check")) passed</summary>
@@ -29,7 +32,7 @@ extension Dashboard {
             """)
     }
 
-    private func storeLocks(_ held: HeldLocks) -> Page {
+    private func storeLocks(_ held: HeldLocks, mayRevoke: Bool) -> Page {
         let obstacle: String? = services.locks?.obstacle
         let lead: String = obstacle ?? "It is its own lock node. 'holdfast cluster doctor' says what that promises."
         return Page(
@@ -38,7 +41,7 @@ extension Dashboard {
             """
             <p class="lead">\(lead)</p>
             <h2>Held locks</h2>
-            \(Self.table(held))
+            \(Self.table(held, mayRevoke: mayRevoke))
             \(.when(!held.waiters.isEmpty, "<h2>Waiting</h2>\(Self.table(held.waiters))"))
             """)
     }
@@ -97,21 +100,24 @@ extension Dashboard {
             """
     }
 
-    private static func table(_ held: HeldLocks) -> Markup {
+    private static func table(_ held: HeldLocks, mayRevoke: Bool) -> Markup {
         guard !held.locks.isEmpty else { return .empty("Nobody holds a lock now.") }
         let rows = Markup(held.locks) { lock in
-            """
-            <tr id="lock-\(lock.name) \(lock.owner)"><th scope="row">\(.unbroken("\(lock.name)"))</th>
-            \(.cell("Holder", lock.label.map { "\($0)" } ?? "<span class=\"quiet\">\(lock.owner.prefix(12))…</span>"))
-            \(.cell("Mode", "\(lock.mode.rawValue)"))
-            <td class="number" data-name="Token">\(lock.token.map { "\($0)" } ?? "")</td>
-            <td class="number" data-name="Time left">\(lock.remaining?.short ?? "no end")</td>
-            <td class="number" data-name="Nodes">\(.when(!lock.isHeld, Tone.wait.mark("no majority")))
-            \(lock.holdings.count) of \(held.nodes.count)</td></tr>
-            """
+            let action: Markup = lock.isRevoked ? Tone.wait.mark("revoked") : .when(mayRevoke, revocationButton(lock))
+            return """
+                <tr id="lock-\(lock.name) \(lock.fingerprint)"><th scope="row">\(.unbroken("\(lock.name)"))</th>
+                \(.cell("Holder", lock.holderMarkup))
+                \(.cell("Mode", "\(lock.mode.rawValue)"))
+                <td class="number" data-name="Token">\(lock.token.map { "\($0)" } ?? "")</td>
+                <td class="number" data-name="Time left">\(lock.remaining?.short ?? "no end")</td>
+                <td class="number" data-name="Nodes">\(.when(!lock.isHeld, Tone.wait.mark("no majority")))
+                \(lock.holdings.count) of \(held.nodes.count)</td>
+                <td class="end">\(action)</td></tr>
+                """
         }
         let columns: [Markup.Column] = [
             .text("Name"), .text("Holder"), .text("Mode"), .number("Token"), .number("Time left"), .number("Nodes"),
+            .actions,
         ]
         return """
             \(.table(columns, rows))

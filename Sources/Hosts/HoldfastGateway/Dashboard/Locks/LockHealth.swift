@@ -40,4 +40,7 @@ final class LockHealth: Sendable {
         report.withLock { $0 = fresh }
         return fresh
     }
+
+    /// Makes the next reader ask the nodes, so that an operator sees the change that they have made.
+    func invalidate() { report.withLock { $0 = nil } }
 }
