@@ -305,10 +305,13 @@ add(
             ]),
         module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
         module(
+            "HoldfastAiming", ["HoldfastHistory", "HoldfastProcess", "HoldfastRuntime"],
+            resources: [.embedInCode("Python/holdfast_probe.py"), .embedInCode("Python/sitecustomize.py")]),
+        module(
             "HoldfastChaos",
             [
-                "HoldfastAgents", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
+                "HoldfastAgents", "HoldfastAiming", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs",
+                "HoldfastLocks", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
                 "HoldfastRuntime", "HoldfastYAML", log, nioCore, nioPosix,
                 algorithms, histogram, "HoldfastTerminal",
             ]),

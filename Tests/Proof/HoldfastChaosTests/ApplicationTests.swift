@@ -56,8 +56,17 @@ import Testing
                   - {fault: pause, on: worker, every: 1s, points: [any, app.seat-read]}
                   - {fault: kill, on: worker, every: 1s}
                 """, name: "x", file: "x.yml")
-        #expect(scenario.faults.map(\.points) == [["step.inside"], [nil, "app.seat-read"], [nil]])
+        #expect(scenario.faults.map(\.points) == [["step.inside"], [nil, "app.seat-read"], ["aimed"]])
         #expect(scenario.application?.completing == 90)
+    }
+
+    @Test func onlyASingleStoreHasLinks() throws {
+        let yaml = "about: a\napplication: {worker: a, check: b}\nfaults: [{fault: drop-replies, on: store, at: 1s}]\n"
+        #expect(try Scenario(yaml: yaml, name: "x", file: "x.yml").plannedFaults(seed: 1) == ["drop-replies store": 1])
+        let error = #expect(throws: ChaosError.self) {
+            try Scenario(yaml: yaml + "topology: {replicas: 2}", name: "x", file: "x.yml")
+        }
+        #expect(error?.description.contains("bypass the store's link") == true)
     }
 
     @Test func pausesThatHaveMetNoLockOfOursAreNamedAsAGap() throws {

@@ -46,7 +46,7 @@ import Testing
         ("{fault: reshard, on: store, every: 1s}", "shards: 3"),
         ("{fault: reshard-fix, on: store, every: 1s}", "shards: 3"),
         ("{fault: cut-off, on: node, every: 1s}", "the store"),
-        ("{fault: delay, on: store, every: 1s}", "kill, pause"),
+        ("{fault: evict, on: store, every: 1s}", "kill, pause"),
         ("{fault: kill, on: store, every: 1s, restart: empty}", "data, cut, snapshot"),
     ])
     func aFaultThatTheStoreCannotHaveIsRefused(_ fault: String, _ reason: String) {

@@ -5,8 +5,8 @@ struct ChaosReplay: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replay", abstract: "Repeat a recorded run with the same scenario, seed and mutant.",
         discussion: """
-            The operations and the planned faults are the same. Real processes run at slightly different speeds, so \
-            the outcome can differ.
+            The operations and the planned faults are the same, and aimed faults hit the same places. Real processes \
+            run at slightly different speeds, so the outcome can differ.
 
             Example:
               holdfast chaos replay ./chaos-report/counter-7 --report ./again
@@ -29,8 +29,8 @@ struct ChaosReplay: AsyncParsableCommand {
         let result = try earlier.result()
         var battery = try ChaosBattery(output: output, report: report, program: try OwnProgram.path())
         try await battery.run(
-            try earlier.scenario(), source: try Scenario.source("\(directory)/scenario.yml"), seed: result.seed,
-            mutant: result.mutant)
+            try earlier.scenarioToReplay(), source: try Scenario.source("\(directory)/scenario.yml"),
+            seed: result.seed, mutant: result.mutant)
         try battery.finish()
     }
 }

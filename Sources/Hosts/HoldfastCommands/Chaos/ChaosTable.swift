@@ -27,6 +27,7 @@ enum ChaosTable {
             for line in faults.lines(palette) { try output.line(line) }
             try output.line()
         }
+        try write(result.coverage ?? [], palette)
         var table = Table(["guarantee", "verdict", "counted"])
         for judgement in result.judgements {
             table.add([
@@ -41,6 +42,14 @@ enum ChaosTable {
         }
         for judgement in result.judgements { try write(judgement, palette) }
         try output.line()
+    }
+
+    private static func write(_ coverage: [FunctionCoverage], _ palette: Palette) throws {
+        if coverage.isEmpty { return }
+        var table = Table(FunctionCoverage.heads, right: [1, 2, 3, 4, 5])
+        for row in coverage { table.add(row.cells.map { Table.Cell($0.visible, row.gap == nil ? nil : .yellow) }) }
+        for line in table.lines(palette) { try Output.standard.line(line) }
+        try Output.standard.line()
     }
 
     private static func write(_ search: SearchReport, _ palette: Palette) throws {
@@ -65,7 +74,7 @@ enum ChaosTable {
             if violation.finding == nil {
                 try Output.standard.line("  from \(seconds(violation.from)) to \(seconds(violation.to))")
             }
-            for operation in violation.operations {
+            for operation in violation.operations + (violation.story ?? []) {
                 let line: String = "    \(operation)".visible
                 try Output.standard.line(Story.isMarked(line) ? Style.yellow(line, palette) : line)
             }

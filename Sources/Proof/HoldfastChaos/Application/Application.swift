@@ -1,3 +1,4 @@
+import HoldfastHistory
 import HoldfastJobs
 import HoldfastProcess
 
@@ -19,6 +20,8 @@ package struct Application: Sendable, Hashable {
     var completing: Int?
     /// Where the commands run; nil for the current directory.
     var directory: String?
+    /// The aimed faults of the run that this one replays.
+    var recorded: [WorkLog.Hit] = []
 
     static let checkName: String = "check"
 
@@ -59,8 +62,10 @@ package struct Application: Sendable, Hashable {
     /// - Parameters:
     ///   - name: The name of the process in the run's logs and history.
     ///   - run: The directory of the run.
-    func command(_ line: String, as name: String, run: String, nodes: [String], store: String, seed: UInt64) -> Command
-    {
+    func command(
+        _ line: String, as name: String, run: String, nodes: [String], store: String, seed: UInt64,
+        adding further: [String: String] = [:]
+    ) -> Command {
         var command: Command = Command("sh", ["-c", line])
         var variables: [String: String] = [
             "HOLDFAST_NODES": nodes.joined(separator: ","), "HOLDFAST_STORE": store, "HOLDFAST_CHAOS_SEED": "\(seed)",
@@ -70,7 +75,7 @@ package struct Application: Sendable, Hashable {
             variables[ApplicationWitness.runVariable] = run
             variables[ApplicationWitness.processVariable] = name
         }
-        command.environment = .inheritBut(Self.hidden, variables)
+        command.environment = .inheritBut(Self.hidden, variables.merging(further) { $1 })
         command.directory = directory
         command.output = .file("\(run)/logs/\(name).log")
         command.error = command.output
@@ -91,23 +96,26 @@ extension Application {
         # Give them a database for tests, and no real services: the commands have their real effects.
         application:
           setup: python shop.py setup    # optional; runs first, for example to empty the tables
-          worker: python shop.py work    # calls hf.serve; a short lease, such as lease=3, saves time
-          load: python shop.py load      # starts runs; it is repeated until the time is over, and then gets SIGTERM
+          worker: python shop.py work    # hf.serve, holdfast worker, rq or celery; a short lease saves time
+          load: python shop.py load      # starts runs or jobs; it is repeated until the time is over
           check: python shop.py check    # runs last, and ends with 0 if your data is right, and with 1 if not
           # completed: 90%               # the share of the runs that must complete
           # queues: [default]            # the check waits for the jobs of these queues
 
         topology: {nodes: 3, workers: 3}
 
-        # At agent.effected a step has had its effect, and Holdfast has not recorded it yet.
-        # A pause falls between two calls inside a step, and lasts until another worker has used the step's lock.
+        # An aimed fault hits each job and step between its effects, and after its work, before that is recorded.
+        # An aimed pause lasts until another worker has repeated the work. One at step.inside prefers code under a lock.
         faults:
-          - {fault: kill, on: worker, every: 3s, points: [agent.effected, agent.effected, agent.effected, any]}
-          - {fault: pause, on: worker, every: 5s, for: 4s..5s}
+          - {fault: kill, on: worker, every: 3s, points: [aimed]}
+          - {fault: pause, on: worker, every: 10s, for: 1s, points: [aimed]}
+          - {fault: pause, on: worker, every: 5s, for: 4s..5s, points: [step.inside]}
           - {fault: kill, on: node, every: 10s, for: 500ms..1s}
           - {fault: kill, on: store, every: 20s, for: 500ms..1s}
+          # - {fault: drop-replies, on: store, every: 10s}    # the store executes requests, and their replies are lost
 
-        budget: {seconds: 20, drain: 90s}
+        # Aimed faults go on for the time of 'coverage' while some place has not been hit.
+        budget: {seconds: 20, coverage: 20s, drain: 90s}
 
         """
 }

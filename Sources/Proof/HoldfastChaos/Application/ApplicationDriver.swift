@@ -29,6 +29,7 @@ actor ApplicationDriver: WorkloadDriver {
     /// The records of the processes: how many locks they got, and how often each call of each run began.
     private var grants: Int = 0
     private var begun: [String: [String: Int]] = [:]
+    private var work: WorkLog = WorkLog()
     private var load: ChildProcess?
     /// The operations that have not begun, and the one that is running.
     private var operations: [String]
@@ -120,6 +121,11 @@ actor ApplicationDriver: WorkloadDriver {
             horizon = runtime.wallTime.advanced(by: drain / 2)
         }
         for queue in queues where try await queue.counts().unended > 0 { return false }
+        // Without the names of queues, only the workers' records tell whether jobs are left.
+        if queues.isEmpty, let horizon, runtime.wallTime < horizon {
+            try readHistory()
+            guard work.areJobsSettled(at: runtime.now.nanoseconds) else { return false }
+        }
         guard try await runs.list([.queued, .running], limit: 1).isEmpty else { return false }
         let listed: [RunInfo] = try await list(Self.open)
         let live: Standings = try await standings(of: listed)
@@ -165,14 +171,17 @@ actor ApplicationDriver: WorkloadDriver {
             progress.applied += jobs.finished
             progress.waiting += jobs.unended
             progress.failed += jobs.failed
-            if jobs.started > 0 {
+            if jobs.started > 0, !work.hasProbes {
                 progress.obstacle =
                     "the queue \(queue.name) still has \(jobs.started.counted("started job")). Python's rq gives up "
-                    + "the job of a killed worker only after minutes, and never finishes it without a retry: use "
-                    + "'holdfast worker', or leave out 'queues' to let the check alone decide"
+                    + "the job of a killed worker only after minutes, and chaos shortens that only if the "
+                    + "worker's command keeps PYTHONPATH: write PYTHONPATH=$PYTHONPATH:your/folder"
             }
         }
-        if !hasRuns, progress.applied == 0 { (progress.applied, progress.idleness) = (grants, idleness) }
+        if !hasRuns, progress.applied == 0 {
+            progress.applied = grants + (queues.isEmpty ? work.executions.count(where: \.hasEnded) : 0)
+            progress.idleness = idleness
+        }
         progress.asked = progress.applied + progress.waiting + progress.failed
         return progress
     }
@@ -187,8 +196,8 @@ actor ApplicationDriver: WorkloadDriver {
         guard queues.isEmpty, FileManager.default.fileExists(atPath: "\(directory)/history/w1.1.jsonl") else {
             return nil
         }
-        return "the application started no run and took no lock: \(ApplicationCheck.serversAdvice), and its file "
-            + "must name the 'queues' of its jobs"
+        return "the application started no run and took no lock, and its workers executed no job: "
+            + ApplicationCheck.serversAdvice
     }
 
     func close() async {
@@ -235,6 +244,7 @@ actor ApplicationDriver: WorkloadDriver {
 
     private func readHistory() throws {
         for event in try reader.next() {
+            work.add(event)
             if event.f == HistoryFunction.acquire, event.type == .ok { grants += 1 }
             if event.f == HistoryFunction.began, let run = event.value[0].text, let place = event.value[1].text {
                 begun[run, default: [:]][place, default: 0] += 1

@@ -22,6 +22,8 @@ struct FaultPlan: Sendable, Hashable {
         case stranger(FaultSpec.NodeList, span: Duration)
         /// Does it to the links between workers and nodes.
         case links([Link], LinkFault, span: Duration)
+        /// Does it to the links between all workers and the store.
+        case storeLinks(LinkFault, span: Duration)
         /// Does it to the store's primary.
         case store(FaultSpec.Kind, span: Duration, FaultSpec.Restart)
         /// Takes a step of an operator on these nodes.
@@ -40,6 +42,8 @@ struct FaultPlan: Sendable, Hashable {
         case store
         /// Each waits for another worker to take the lock, so they must not pause all workers together.
         case pausesInCode
+        /// Each waits for a worker to come to its place.
+        case aimedKills, aimedPauses
         /// Each waits for the doctor.
         case maintenance
     }
@@ -62,7 +66,9 @@ struct FaultPlan: Sendable, Hashable {
 
         var series: Series? {
             switch fault {
-            case .store: .store
+            case .store, .storeLinks: .store
+            case .killWorker(Points.aimed?): .aimedKills
+            case .pauseWorker(Points.aimed?, _): .aimedPauses
             case .maintenance: .maintenance
             case .pauseWorker(let point?, _) where point == Points.inside || Points.isOwn(point): .pausesInCode
             default: nil
@@ -72,12 +78,13 @@ struct FaultPlan: Sendable, Hashable {
         /// Which of its kind's forms it has; empty where there is one only.
         var variant: String {
             switch fault {
+            case .killWorker(Points.aimed?), .pauseWorker(Points.aimed?, _): "aimed, or else at any point"
             case .killWorker, .killProgram, .pauseWorker:
                 point == Points.inside ? "inside a step, or else at any point" : "at \(point ?? "any point")"
             case .killNodes(_, _, let restart): "back with \(restart.words)"
             case .stranger(let list, _): "\(list.rawValue) list"
             case .store(.kill, _, let restart): "back with \(restart.words)"
-            case .pauseNodes, .clocks, .nodes, .links, .store, .maintenance: ""
+            case .pauseNodes, .clocks, .nodes, .links, .storeLinks, .store, .maintenance: ""
             }
         }
     }
@@ -157,6 +164,9 @@ struct FaultPlan: Sendable, Hashable {
         let point = spec.points[index % spec.points.count]
         if spec.kind == .otherNodes { return .stranger(spec.lists[index % spec.lists.count], span: span) }
         if spec.kind == .killProgram { return .killProgram(at: point) }
+        if spec.target == .store, spec.kind.isOfNetwork {
+            return .storeLinks(LinkFault(kind: spec.kind, delay: spec.extent), span: span)
+        }
         if spec.target == .store { return .store(spec.kind, span: span, spec.restarts[index % spec.restarts.count]) }
         if spec.target == .worker {
             return spec.kind == .pause ? .pauseWorker(at: point, span: span) : .killWorker(at: point)

@@ -32,11 +32,13 @@ public struct FaultTally: Sendable, Hashable, Codable {
 
     init(_ title: String, of plan: FaultPlan) {
         self.init(title, planned: 0)
-        for entry in plan.entries where entry.title == title {
-            planned += 1
-            count(entry.variant) { $0.planned += 1 }
-        }
+        for entry in plan.entries where entry.title == title { self.plan(entry.variant) }
         if planned == 0 { skip("none of its times is within the run") }
+    }
+
+    mutating func plan(_ variant: String) {
+        planned += 1
+        count(variant) { $0.planned += 1 }
     }
 
     mutating func skip(_ reason: String) {

@@ -1,9 +1,14 @@
+import HoldfastAiming
 import HoldfastProcess
 
 /// What a run has prepared for the faults of its scenario; nil: no fault of it needs that.
 struct FaultTools: Sendable {
     /// Between workers and lock nodes.
     var links: Links?
+    /// Between workers and the store.
+    var storeLinks: Links?
+    /// Only an application has one.
+    var aimer: Aimer?
     var clocks: Clocks?
     var disks: Disks?
     var kernel: KernelNetwork?

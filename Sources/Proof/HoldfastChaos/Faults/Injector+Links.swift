@@ -1,11 +1,15 @@
 import HoldfastRuntime
 
 extension Injector {
-    func strike(_ entry: FaultPlan.Entry, _ links: [FaultPlan.Link], _ fault: LinkFault, span: Duration) async {
-        guard let all = tools.links else { return skip(entry, "links", "the workers have no links") }
-        let names = Set(links.map { ground.nodes[$0.node].name }).sorted()
+    func strike(
+        _ entry: FaultPlan.Entry, _ links: [FaultPlan.Link], _ fault: LinkFault, span: Duration, isToStore: Bool = false
+    ) async {
+        guard let all = isToStore ? tools.storeLinks : tools.links else {
+            return skip(entry, "links", "the workers have no links")
+        }
+        let names = Set(links.map { all.nodes[$0.node].name }).sorted()
         let title = names.joined(separator: " ")
-        let places = links.map { "link \($0.worker) \($0.node)" }
+        let places = links.map { "link \($0.worker) \(all.nodes[$0.node].name)" }
         guard await occupyInTurn(places, for: entry, title) else { return }
         defer { free(places) }
         let before = links.map { all.link($0).counters.struck(by: fault) }
@@ -22,7 +26,7 @@ extension Injector {
         heal(entry)
         if Self.isMet(Array(zip(links, counts)), byEach: fault.kind == .refuse) {
             let byNode = Dictionary(grouping: zip(links, counts), by: \.0.node).sorted { $0.key < $1.key }
-            let words = byNode.map { node, links in "\(ground.nodes[node].name) \(links.reduce(0) { $0 + $1.1 })" }
+            let words = byNode.map { node, links in "\(all.nodes[node].name) \(links.reduce(0) { $0 + $1.1 })" }
             confirm(entry, "the links' counters of what met it: \(words.joined(separator: ", "))")
         }
     }

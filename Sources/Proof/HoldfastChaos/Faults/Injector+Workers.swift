@@ -1,4 +1,5 @@
 import Synchronization
+import HoldfastAiming
 import HoldfastProcess
 import HoldfastRuntime
 
@@ -14,15 +15,18 @@ extension Injector {
         defer { free([victim.name]) }
         switch await strike(victim, .kill, at: point, for: entry) {
         case .missed(let reason): skip(entry, victim.name, reason)
-        case .hit(let place):
-            let status: ExitStatus = await victim.process.wait()
-            // Only now: what it began before its end must not look as if it had been begun after.
-            note(entry, .kill, victim.name, "SIGKILL" + (place.map { " at \($0)" } ?? ""))
-            if status == .signalled(Signal.kill.rawValue) {
-                confirm(entry, "its parent was told that SIGKILL ended it")
-            }
-            heal(entry)
+        case .hit(let place): await noteEnd(of: victim, by: entry, at: place)
         }
+    }
+
+    /// Waits for the end of a worker that has got SIGKILL.
+    func noteEnd(of victim: Fleet.Member, by entry: FaultPlan.Entry, at place: String?) async {
+        let status: ExitStatus = await victim.process.wait()
+        // Only now: what it began before its end must not look as if it had been begun after.
+        note(entry, .kill, victim.name, "SIGKILL" + (place.map { " at \($0)" } ?? ""))
+        if status == .signalled(Signal.kill.rawValue) { confirm(entry, "its parent was told that SIGKILL ended it") }
+        tools.aimer?.orders.abandonClaims(of: victim.name)
+        heal(entry)
     }
 
     func pauseWorker(_ entry: FaultPlan.Entry, at point: String?, span: Duration) async {
@@ -69,7 +73,7 @@ extension Injector {
     }
 
     /// The signal takes effect a moment after it was sent.
-    private func isStopped(_ pid: Int32) async -> Bool {
+    func isStopped(_ pid: Int32) async -> Bool {
         for _ in 0..<200 {
             guard let identity = ProcessIdentity(pid: pid) else { return false }
             if identity.isStopped { return true }

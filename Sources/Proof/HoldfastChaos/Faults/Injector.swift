@@ -58,6 +58,7 @@ final class Injector: Sendable {
     /// Runs the plan; returns when its last fault is over and healed.
     func run() async {
         let start = runtime.now
+        let end = start.advanced(by: .seconds(scenario.budget.seconds) + scenario.budget.coverage)
         let series: [FaultPlan.Series?: [FaultPlan.Entry]] = Dictionary(grouping: plan.entries, by: \.series)
         await withTaskGroup(of: Void.self) { group in
             for (kind, entries) in series where kind != nil {
@@ -66,6 +67,7 @@ final class Injector: Sendable {
                         guard (try? await self.runtime.sleep(until: start.advanced(by: entry.at))) != nil else { break }
                         await self.inject(entry)
                     }
+                    if let last = entries.last { await self.cover(after: last, until: end) }
                 }
             }
             for entry in series[nil] ?? [] {
@@ -78,15 +80,24 @@ final class Injector: Sendable {
     }
 
     private func inject(_ entry: FaultPlan.Entry) async {
+        var point = entry.point
+        if let aim = await aim(of: entry) {
+            if await strike(entry, aim) { return }
+            if point == Points.effected { return skip(entry, "worker", "no job came to its end") }
+            point = nil
+        }
         switch entry.fault {
-        case .killWorker(let point): await killWorker(entry, at: point)
-        case .pauseWorker(let point, let span): await pauseWorker(entry, at: point, span: span)
-        case .killProgram(let point): await killProgram(entry, at: point)
+        case .killWorker: await killWorker(entry, at: point)
+        case .pauseWorker(_, let span): await pauseWorker(entry, at: point, span: span)
+        case .killProgram: await killProgram(entry, at: point)
         case .killNodes(let nodes, let span, let restart): await killNodes(entry, nodes, span: span, restart)
         case .pauseNodes(let nodes, let span): await pause(entry, nodes.map { ground.members[$0] }, span: span)
         case .clocks(let nodes, let kind, let shift, let rate, let span):
             await turn(entry, nodes, kind, shift: shift, rate: rate, span: span)
         case .links(let links, let fault, let span): await strike(entry, links, fault, span: span)
+        case .storeLinks(let fault, let span):
+            let links = (0..<scenario.topology.workers).map { FaultPlan.Link(worker: $0, node: 0) }
+            await strike(entry, links, fault, span: span, isToStore: true)
         case .nodes(let nodes, .memoryLimit, let span): await limitMemory(entry, nodes, span: span)
         case .nodes(let nodes, .evict, let span): await evict(entry, nodes, span: span)
         case .nodes(let nodes, let kind, let span) where kind.isOfDisk:

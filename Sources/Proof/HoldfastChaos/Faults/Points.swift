@@ -37,6 +37,9 @@ enum Points {
 
     /// A Python worker is between two calls in the function of a step, or in a block that holds a lock.
     static let inside: String = "step.inside"
+    /// The place in an application's jobs and steps that has been hit least: the end of a function, or the call that
+    /// follows an effect.
+    static let aimed: String = "aimed"
     /// The beginning of the points that an application names itself.
     static let ownPrefix: String = "app."
 
@@ -47,7 +50,7 @@ enum Points {
     static let ofPrograms = [programBegun, programEffected]
 
     /// Those to which the processes of a user's application come.
-    static let ofApplications: [String] = [decided, inside, acted, asking, confirming, granted]
+    static let ofApplications: [String] = [aimed, effected, decided, inside, acted, asking, confirming, granted]
 
     static func reached(by workload: Workload.Kind) -> [String] {
         let ofLocks: [String] = [asking, confirming, granted]
@@ -61,5 +64,5 @@ enum Points {
 
     static let all =
         [decided, acted, asking, confirming, granted, opened, committed, raised, written, sending, stored]
-        + [inside, begun, effected] + ofPrograms
+        + [aimed, inside, begun, effected] + ofPrograms
 }

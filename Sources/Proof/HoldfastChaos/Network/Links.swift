@@ -3,12 +3,12 @@ import HoldfastRuntime
 import NIOCore
 import NIOPosix
 
-/// The links between every worker's place and every lock node.
+/// The links between every worker's place and every lock node, or the store.
 final class Links: Sendable {
     private let group: MultiThreadedEventLoopGroup
     /// By worker's place, then by node.
     private let links: [[FaultyLink]]
-    private let nodes: [Ground.Node]
+    let nodes: [Ground.Node]
 
     private init(_ group: MultiThreadedEventLoopGroup, _ links: [[FaultyLink]], _ nodes: [Ground.Node]) {
         self.group = group

@@ -9,6 +9,9 @@ struct ApplicationReport {
     let executions: [RunExecution]
     /// The runs that violations name, and then those that faults have hit.
     let notableRuns: [String]
+    let jobExecutions: [RunExecution]
+    /// The jobs that violations name, and then the others that faults have hit.
+    let notableJobs: [String]
     private let violated: Set<String>
     private let history: History
 
@@ -19,6 +22,10 @@ struct ApplicationReport {
         violated = Set(named)
         var seen: Set<String> = []
         notableRuns = (named + executions.filter { !$0.faults.isEmpty }.map(\.run)).filter { seen.insert($0).inserted }
+        jobExecutions = RunExecution.ofJobs(in: WorkLog(history), history)
+        let hit = jobExecutions.filter { !$0.faults.isEmpty }.map(\.run)
+        let accused = result.judgements.flatMap(\.violations).flatMap { $0.work ?? [] }.filter(hit.contains)
+        notableJobs = (accused + hit).filter { seen.insert($0).inserted }
     }
 
     /// The names of the worker processes, also of those that have recorded nothing.
@@ -30,7 +37,8 @@ struct ApplicationReport {
     var facts: [(String, String)]? {
         if history.witnessed(HistoryFunction.checked).isEmpty { return nil }
         let grants: Int = history.operations(HistoryFunction.acquire).count { $0.outcome == .ok }
-        return [("runs", history.witnessed(HistoryFunction.standing).count), ("locks granted", grants)]
+        let jobs = Set(jobExecutions.map(\.run)).count
+        return [("runs", history.witnessed(HistoryFunction.standing).count), ("jobs", jobs), ("locks granted", grants)]
             .filter { $0.1 > 0 }.map { ($0.0, "\($0.1)") }
     }
 

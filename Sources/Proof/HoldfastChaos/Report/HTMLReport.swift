@@ -16,6 +16,7 @@ enum HTMLReport {
             \(facts(result, history, application))</header>
             \(section("Guarantees", guarantees(result)))
             \(violations(result))
+            \(section("Coverage", coverage(result.coverage ?? [])))
             \(section("Search", result.search.map(search) ?? ""))
             \(section("Limits", result.search == nil ? result.remarks.map { "<p>\(escape($0))</p>" }.joined() : ""))
             \(section("Timeline", Timeline(history, application).html()))
@@ -94,19 +95,31 @@ enum HTMLReport {
             let operations = violation.operations.map { "<li>\(escape($0))</li>" }.joined()
             let faults = violation.faults.map { "<li class=\"fault\">\(escape($0))</li>" }.joined()
             return "<article><h3>\(escape(violation.sentence))</h3><p>from \(from) s to \(to) s</p>"
-                + "<ul>\(operations)\(faults)</ul></article>"
+                + "<ul>\(operations)\(faults)</ul>\(violation.story.map(storyList) ?? "")</article>"
         }
         return section("Violations", blocks.joined())
     }
 
     private static func story(_ violation: Violation) -> String {
-        let lines: [String] = violation.operations.map { line in
+        "<article><h3>\(escape(violation.sentence))</h3><p>\(escape(violation.finding ?? ""))</p>"
+            + "\(storyList(violation.operations))</article>"
+    }
+
+    private static func storyList(_ story: [String]) -> String {
+        let lines: [String] = story.map { line in
             let classes: [String] = (line.hasPrefix(" ") ? ["command"] : []) + (Story.isMarked(line) ? ["fault"] : [])
             let text: String = escape(String(line.trimmingPrefix(while: \.isWhitespace)))
             return "<li class=\"\(classes.joined(separator: " "))\">\(text)</li>"
         }
-        return "<article><h3>\(escape(violation.sentence))</h3><p>\(escape(violation.finding ?? ""))</p>"
-            + "<ul class=\"story\">\(lines.joined())</ul></article>"
+        return "<ul class=\"story\">\(lines.joined())</ul>"
+    }
+
+    private static func coverage(_ functions: [FunctionCoverage]) -> String {
+        if functions.isEmpty { return "" }
+        let open = escape(functions.flatMap(\.placesNotKilled).joined(separator: "\n"))
+        return HTMLTable.text(FunctionCoverage.heads, functions.map { $0.cells.map(escape) })
+            + (open.isEmpty
+                ? "" : "<details><summary>Places without an aimed kill</summary><pre>\(open)</pre></details>")
     }
 
     private static func search(_ report: SearchReport) -> String {

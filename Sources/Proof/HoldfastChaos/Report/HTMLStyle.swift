@@ -30,7 +30,7 @@ package enum HTMLStyle {
         article h3{margin:0}article p{margin:.1rem 0;color:var(--soft)}article ul{margin:.3rem 0 0;padding-left:1.1rem;
         font:.85rem/1.5 ui-monospace,monospace}li.fault{color:var(--doubt)}
         article .story{list-style:none;padding:0}.story .command{padding-left:1.2rem;color:var(--soft)}
-        .story .fault{color:var(--doubt);font-weight:600}
+        .story .command+li:not(.command){margin-top:.4rem}.story .fault{color:var(--doubt);font-weight:600}
         pre{background:var(--card);border:1px solid var(--line);padding:.8rem 1rem;border-radius:8px;
         white-space:pre-wrap;overflow-wrap:anywhere}
         summary{cursor:pointer;padding:.3rem 0}details pre{font-size:.8rem}.blocks td{overflow-wrap:break-word}

@@ -18,9 +18,14 @@ package enum JUnitReport {
             JUnitSuite.Case(
                 "accepted: \(violation.finding ?? "")", in: result.scenario, .skipped, message: violation.sentence)
         }
+        let functions = (result.coverage ?? []).map { row in
+            JUnitSuite.Case(
+                "\(row.function) is interrupted and repeated", in: result.scenario, row.gap == nil ? .passed : .skipped,
+                message: row.gap.map { "Not tested: \($0)." })
+        }
         return JUnitSuite(
             "\(result.scenario) seed \(result.seed)",
-            result.judgements.map { testCase($0, in: result.scenario) } + accepted, notes: result.remarks,
+            result.judgements.map { testCase($0, in: result.scenario) } + accepted + functions, notes: result.remarks,
             seconds: Double(result.seconds))
     }
 
@@ -30,8 +35,8 @@ package enum JUnitReport {
         case .invalid:
             let text = judgement.violations.map { violation in
                 let name: [String] = violation.finding.map { ["finding: \($0)"] } ?? []
-                return ([violation.sentence] + violation.operations + violation.faults.map { "fault: \($0)" } + name)
-                    .joined(separator: "\n")
+                let lines: [String] = [violation.sentence] + violation.operations + (violation.story ?? [])
+                return (lines + violation.faults.map { "fault: \($0)" } + name).joined(separator: "\n")
             }.joined(separator: "\n\n")
             let message: String = judgement.violations.first?.sentence ?? "violated: \(judgement.counted)"
             return JUnitSuite.Case(judgement.guarantee, in: scenario, .failure, message: message, details: text)

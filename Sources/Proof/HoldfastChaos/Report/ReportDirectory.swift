@@ -54,6 +54,13 @@ public struct ReportDirectory: Sendable {
         return scenario
     }
 
+    /// The scenario of the run, whose aimed faults hit the same places in the same order.
+    package func scenarioToReplay() throws -> Scenario {
+        var scenario = try scenario()
+        if scenario.application != nil { scenario.application?.recorded = WorkLog(try history()).hits }
+        return scenario
+    }
+
     public func result() throws -> ChaosResult {
         guard let data = FileManager.default.contents(atPath: "\(path)/results.json") else {
             throw ChaosError(

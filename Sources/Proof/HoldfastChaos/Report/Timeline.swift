@@ -1,7 +1,7 @@
 import Foundation
 import HoldfastHistory
 
-/// A row for each server, lock, client and notable run: what was done to it, who held it, what it held and did.
+/// A row for each server, lock, client, notable run and job: what was done to it, who held it, what it held and did.
 struct Timeline {
     private static let rowHeight = 17.0
     private static let headHeight = 22.0
@@ -34,7 +34,7 @@ struct Timeline {
 
     init(_ history: History, _ application: ApplicationReport) {
         self.history = history
-        runExecutions = application.executions
+        runExecutions = application.executions + application.jobExecutions
         plot = Plot(history)
         let targets = history.faults.flatMap { $0.target.split(separator: " ").map(String.init) }
         let spans = history.operations(HistoryFunction.acquire)
@@ -46,6 +46,7 @@ struct Timeline {
             + runExecutions.map(\.worker)
         clients = place(application.facts == nil ? "Clients" : "Workers", Self.sorted(names), most: Self.maximumClients)
         runs = place("Runs hit", application.notableRuns, most: Self.maximumRuns)
+        runs.merge(place("Jobs hit", application.notableJobs, most: Self.maximumRuns)) { $1 }
         for (index, name) in clients.keys.sorted(by: Self.isBefore).enumerated() {
             clients[name]?.colour = index % Self.colours
         }
@@ -73,6 +74,8 @@ struct Timeline {
     /// The end of a long name tells more than its beginning.
     private static func label(_ name: String) -> String {
         if name.count <= 19 { return name }
+        // A random id is known by its beginning, and its digits are wide.
+        if name.allSatisfy({ $0.isHexDigit || $0 == "-" }) { return name.prefix(13) + "…" }
         let last = name.split(separator: "/").last.map { "…/\($0)" } ?? name
         return last.count <= 19 ? last : "…" + name.suffix(18)
     }
@@ -106,7 +109,7 @@ struct Timeline {
             ]
         }
         if !history.operations(HistoryFunction.run).isEmpty { entries.append(("work", "a job running")) }
-        if !runExecutions.isEmpty { entries.append(("work", "a worker executes a run")) }
+        if !runExecutions.isEmpty { entries.append(("work", "a worker executes a run or a job")) }
         return "<p class=\"legend\">\(entries.map { "<span><i class=\"\($0)\"></i>\($1)</span>" }.joined())</p>"
     }
 

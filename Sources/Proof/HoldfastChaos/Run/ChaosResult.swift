@@ -26,6 +26,8 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     public var search: SearchReport?
     /// The cases that the faults of an application's test did not reach; nil if nothing is known to be missing.
     public var untested: [String]?
+    /// What the faults did to each job function and step; nil unless this is the result of an application.
+    public var coverage: [FunctionCoverage]?
 
     /// The sentences that qualify the verdict.
     package var remarks: [String] { search?.remarks ?? (untested ?? []).map { "Not tested: \($0)." } }
@@ -52,14 +54,24 @@ public struct ChaosResult: Sendable, Hashable, Codable {
             Self.judge(history, scenario, isDrained: isDrained, faults)
             + [Self.judgeWork(history, isDrained: isDrained, progress, stuck: workersStuck), Self.judgeFaults(faults)]
         verdict = judgements.map(\.verdict).combined
-        if scenario.application != nil, scenario.faults.contains(where: { $0.kind == .pause }),
-            history.operations(HistoryFunction.acquire).isEmpty
-        {
-            untested = [
-                "a lease of another lock library that is longer than the pauses. Chaos sees only Holdfast's locks; "
-                    + "'holdfast verify race' lets other ones expire"
-            ]
+        if scenario.application != nil { addCoverage(WorkLog(history), of: scenario) }
+    }
+
+    private mutating func addCoverage(_ log: WorkLog, of scenario: Scenario) {
+        let functions = log.coverage
+        coverage = functions
+        var gaps = functions.compactMap(\.gap)
+        if !log.hasProbes, scenario.faults.contains(where: { $0.kind == .kill && $0.target == .worker }) {
+            gaps.append(
+                "whether the kills have interrupted any work. Chaos sees that in Holdfast's workers, and in those of "
+                    + "RQ and Celery if their command keeps PYTHONPATH")
         }
+        if !log.hasLocks, scenario.faults.contains(where: { $0.kind == .pause }) {
+            gaps.append(
+                "a lease of another lock library that is longer than the pauses. Chaos sees only Holdfast's locks; "
+                    + "'holdfast verify race' lets other ones expire")
+        }
+        untested = gaps.isEmpty ? nil : gaps
     }
 
     /// Judges a history alone, such as one that somebody else recorded. What its run planned, and whether all its work

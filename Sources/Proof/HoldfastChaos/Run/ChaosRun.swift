@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastAiming
 import HoldfastCluster
 public import HoldfastHistory
 import HoldfastLocks
@@ -134,7 +135,16 @@ public struct ChaosRun: Sendable {
         let history = try HistoryWriter(
             path: "\(directory)/history/chaos.jsonl", client: "chaos", number: 0, runtime: runtime)
         var tools = prepared
-        if scenario.faults.contains(where: { $0.kind.isOfNetwork }) {
+        if let application = scenario.application {
+            tools.aimer = Aimer(run: directory, seed: options.seed, recorded: application.recorded, runtime: runtime)
+            try tools.aimer?.orders.prepare()
+        }
+        if scenario.faults.contains(where: { $0.kind.isOfNetwork && $0.target == .store }) {
+            var store = try Ground.given([ground.store])
+            store[0].name = ground.cluster?.primary?.name ?? "store"
+            tools.storeLinks = try await Links.start(workers: scenario.topology.workers, nodes: store, runtime: runtime)
+        }
+        if scenario.faults.contains(where: { $0.kind.isOfNetwork && $0.target != .store }) {
             tools.links = try await Links.start(
                 workers: scenario.topology.workers, nodes: ground.nodes, runtime: runtime)
         }
@@ -155,6 +165,7 @@ public struct ChaosRun: Sendable {
     private func leave(_ stage: ChaosStage) async {
         await stage.driver.close()
         await stage.tools.links?.close()
+        await stage.tools.storeLinks?.close()
     }
 
     private func driver(

@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastAiming
 import HoldfastCluster
 import HoldfastHistory
 import HoldfastProcess
@@ -162,9 +163,13 @@ final class ChaosStage: Sendable {
 
     @Sendable private func workerCommand(_ name: String, _ number: Int, _ place: Int) -> Command {
         let nodes = options.nodeURLs(linked: tools.links?.urls(for: place) ?? tools.listed(ground.nodeURLs))
-        guard let application = scenario.application else { return workerCommand(name, number, nodes: nodes) }
+        let link = tools.storeLinks?.urls(for: place).first
+        guard let application = scenario.application else {
+            return workerCommand(name, number, nodes: nodes, storeLink: link)
+        }
         return application.command(
-            application.worker, as: name, run: directory, nodes: nodes, store: ground.store, seed: options.seed)
+            application.worker, as: name, run: directory, nodes: nodes, store: link ?? ground.store, seed: options.seed,
+            adding: tools.aimer?.orders.workerVariables ?? [:])
     }
 
     private var strangers: Strangers {
@@ -176,7 +181,7 @@ final class ChaosStage: Sendable {
 
     /// - Parameter patience: How long the worker waits for its lock nodes; nil is as long as a run may need.
     private func workerCommand(
-        _ name: String, _ number: Int, nodes: [String], patience: Duration? = nil
+        _ name: String, _ number: Int, nodes: [String], storeLink: String? = nil, patience: Duration? = nil
     ) -> Command {
         var command = Command(
             options.program,
@@ -184,6 +189,7 @@ final class ChaosStage: Sendable {
                 + (patience.map { ["--patience", "\($0.milliseconds)"] } ?? []))
         // Not among the arguments, which everybody on the machine can read: URLs and command lines may hold passwords.
         var variables = [ChaosWorker.nodesVariable: nodes.joined(separator: ",")]
+        variables[WorkerSettings.storeLinkVariable] = storeLink
         if let adapter = options.adapter { variables[AdapterProcess.variable] = adapter }
         command.environment = .inheritAnd(variables)
         command.output = .file(logPath(name))

@@ -78,7 +78,7 @@ public struct FaultSpec: Sendable, Hashable {
         /// Whether the fault affects only a store with replicas.
         public var isOfReplicas: Bool { [.lag, .cutOff, .failover, .reshardFailover].contains(self) }
 
-        /// Whether the fault affects the links between workers and lock nodes.
+        /// Whether the fault affects the links between workers and servers.
         public var isOfNetwork: Bool {
             switch self {
             case .delay, .stall, .dropRequests, .dropReplies, .lateRequests, .reset, .refuse: true

@@ -25,6 +25,8 @@ public struct Scenario: Sendable, Hashable {
         public var drain: Duration = .seconds(60)
         /// The maximum time until locks are granted again after the last fault.
         public var recovery: Duration = .seconds(10)
+        /// How long aimed faults may go on after ``seconds``, while an application has places that were not hit.
+        public var coverage: Duration = .zero
 
         public init() {}
     }

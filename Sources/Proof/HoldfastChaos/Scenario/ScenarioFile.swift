@@ -82,8 +82,9 @@ extension Scenario {
         }
         for var record in try fields.records("faults") {
             var fault: FaultSpec = try FaultSpec(&record, topology)
-            if application != nil, fault.kind == .pause, fault.target == .worker, record.node("points") == nil {
-                fault.points = [Points.inside]
+            if application != nil, fault.target == .worker, record.node("points") == nil {
+                if fault.kind == .pause { fault.points = [Points.inside] }
+                if fault.kind == .kill { fault.points = [Points.aimed] }
             }
             try checkMaintenance(fault, record)
             if !hasRun { try fault.checkReach(record, in: self) }
@@ -98,6 +99,7 @@ extension Scenario {
             self.budget.seconds = try budget.number("seconds", in: 1...86_400) ?? self.budget.seconds
             self.budget.drain = try budget.span("drain") ?? self.budget.drain
             self.budget.recovery = try budget.span("recovery") ?? self.budget.recovery
+            if application != nil { self.budget.coverage = try budget.span("coverage") ?? .zero }
             try budget.finish()
         }
         if faults.contains(where: { $0.kind == .killProgram }), workload.kind != .jobs {
@@ -182,7 +184,8 @@ extension FaultSpec {
     private func check(_ fields: FieldReader, _ topology: Scenario.Topology) throws(ChaosError) {
         if target == .store || kind.isOfShards || kind.isOfReplicas { return try checkStore(fields, topology) }
         if kind.isOfNetwork, target == .worker {
-            throw fields.complaint("on", "\(kind.rawValue) strikes links: node, minority, majority, ring or a node")
+            throw fields.complaint(
+                "on", "\(kind.rawValue) strikes links: store, node, minority, majority, ring or a node")
         }
         if !kind.isOfWorkers, target == .worker {
             throw fields.complaint("on", "\(kind.rawValue) strikes lock nodes: node, minority, majority or a node")
@@ -208,10 +211,15 @@ extension FaultSpec {
 
     private func checkStore(_ fields: FieldReader, _ topology: Scenario.Topology) throws(ChaosError) {
         guard target == .store else { throw fields.complaint("on", "\(kind.rawValue) strikes the store") }
-        guard kind == .kill || kind == .pause || kind.isOfShards || kind.isOfReplicas else {
+        guard kind == .kill || kind == .pause || kind.isOfShards || kind.isOfReplicas || kind.isOfNetwork else {
             throw fields.complaint(
                 "fault",
-                "the store's faults are kill, pause, lag, cut-off, failover, reshard, reshard-fix and reshard-failover")
+                "the store's faults are kill, pause, lag, cut-off, failover, reshard, reshard-fix and "
+                    + "reshard-failover, and those of links, such as delay and drop-replies")
+        }
+        if kind.isOfNetwork, topology.replicas + topology.shards > 0 {
+            throw fields.complaint(
+                "fault", "clients would bypass the store's link: take 'replicas' and 'shards' out of the topology")
         }
         if kind.isOfShards, topology.shards == 0 {
             throw fields.complaint(

@@ -1,8 +1,12 @@
 import Foundation
+import HoldfastProcess
 import HoldfastRuntime
 
 /// What all workers of a run are told, in a file of the run's directory.
 struct WorkerSettings: Sendable, Codable {
+    /// The variable with the URL of a worker's own link to the store, if the run strikes such links.
+    static let storeLinkVariable: String = "HOLDFAST_CHAOS_STORE"
+
     var workload: Workload.Kind
     var store: String
     /// Milliseconds.
@@ -42,7 +46,9 @@ struct WorkerSettings: Sendable, Codable {
     }
 
     static func load(from directory: String) throws -> WorkerSettings {
-        try JSONDecoder().decode(
+        var settings = try JSONDecoder().decode(
             WorkerSettings.self, from: Data(contentsOf: URL(fileURLWithPath: path(directory))))
+        settings.store = Environment.variable(storeLinkVariable) ?? settings.store
+        return settings
     }
 }

@@ -29,13 +29,15 @@ package enum ApplicationCheck {
     /// - Parameter completing: The percentage of the runs that must complete.
     package static func judge(_ history: History, completing: Int? = nil) -> [Judgement] {
         let hits: Hits = RunExecution.all(in: history).reduce(into: [:]) { $0[$1.run, default: []] += $1.faults }
+        let log = WorkLog(history)
         return [
-            judgeData(history, hits), judgeRuns(history, hits), judgeCalls(history, hits),
+            judgeData(history, hits, log), judgeRuns(history, hits), judgeCalls(history, hits),
+            judgeKills(history, log, hasHitRuns: hits.values.joined().contains { $0.kind == "kill" }),
             completing.map { judgeCompletion(history, atLeast: $0) },
         ].compactMap(\.self)
     }
 
-    private static func judgeData(_ history: History, _ hits: Hits) -> Judgement {
+    private static func judgeData(_ history: History, _ hits: Hits, _ log: WorkLog) -> Judgement {
         var judgement: Judgement = Judgement(data)
         guard let check = history.witnessed(HistoryFunction.checked).last else {
             judgement.doubt("the check was not run")
@@ -49,6 +51,16 @@ package enum ApplicationCheck {
             var violation: Violation = Violation("the check has failed\(words)", totals: [check], in: history)
             violation.operations = Array(lines.dropLast())
             let words: Set<Substring> = Set(lines.flatMap(possibleIDs))
+            // The last line is the violation's sentence, so its story comes first.
+            let first = log.interrupted(namedBy: Set(lines.suffix(1).flatMap(possibleIDs)))
+            let named = first + log.interrupted(namedBy: words).filter { !first.contains($0) }
+            let story = log.story(ofNamed: named)
+            if !story.isEmpty { violation.story = story }
+            if !named.isEmpty {
+                violation.work = named
+                // The story has the faults that matter.
+                violation.faults = []
+            }
             judgement.accuse(violation.concerning(hits.keys.filter { words.contains($0[...]) }.sorted(), hits: hits))
         case let status?: judgement.doubt("the check ended with \(status), and not with 0 or 1\(words)")
         case nil: judgement.doubt("the check was killed, or did not end within the budget's 'drain'\(words)")
@@ -57,7 +69,7 @@ package enum ApplicationCheck {
     }
 
     /// The words of a line. An id may contain dots and colons, but those at its end belong to the sentence.
-    private static func possibleIDs(in line: String) -> [Substring] {
+    static func possibleIDs(in line: String) -> [Substring] {
         line.split { $0.isWhitespace || "\"'()[]{},;=".contains($0) }.map { word in
             word[..<(word.lastIndex { !".:!?".contains($0) }.map(word.index(after:)) ?? word.startIndex)]
         }

@@ -1,4 +1,4 @@
-/// A time during which a process of a user's application executed the code of a run.
+/// A time during which a process of a user's application executed the code of a run, or a job.
 package struct RunExecution: Sendable, Hashable {
     package let run: String
     package let worker: String
@@ -6,6 +6,15 @@ package struct RunExecution: Sendable, Hashable {
     package private(set) var to: Int64
     /// The faults of the worker that began in this time.
     package private(set) var faults: [HistoryFault] = []
+
+    /// The executions of the jobs in a log. ``run`` is the id of the job.
+    package static func ofJobs(in log: WorkLog, _ history: History) -> [RunExecution] {
+        log.executions.filter(\.isJob).map { job in
+            let faults = job.interruptions.flatMap { hit in history.faults.filter { $0.number == hit.fault } }
+            return RunExecution(
+                run: job.id, worker: job.worker, from: job.from, to: job.to ?? history.end, faults: faults)
+        }
+    }
 
     /// In the order of their beginnings. An execution without a recorded end lasts until its worker was killed.
     package static func all(in history: History) -> [RunExecution] {

@@ -17,6 +17,10 @@ public struct Violation: Sendable, Hashable, Codable {
     /// The runs of a user's application that the violation names. If faults hit workers while they executed these runs,
     /// ``faults`` has only those.
     public var runs: [String]?
+    /// The ids of the interrupted jobs and steps that the violation names.
+    public var work: [String]?
+    /// What happened to such work: for each job or step a title, and an indented line for each event.
+    public var story: [String]?
 
     var length: Int64 { to - from }
 
@@ -58,6 +62,16 @@ public struct Violation: Sendable, Hashable, Codable {
         operations = story
         (from, to) = (0, 0)
         (events, faults) = ([], [])
+    }
+
+    init(_ sentence: String, of execution: WorkExecution) {
+        self.sentence = sentence
+        from = execution.from
+        to = execution.to ?? execution.from
+        work = [execution.id]
+        operations = []
+        events = []
+        faults = []
     }
 
     private init(

@@ -21,6 +21,7 @@ extension Worker {
         }
         precondition(isFirst, "a worker runs once; make a new one")
         try await register()
+        ChaosProbe.current?.serve(lease: configuration.lease)
         emit(.started(name: name))
         state.withLock { $0.machine.idleSince = client.runtime.now }
         await withTaskCancellationHandler {

@@ -44,12 +44,15 @@ extension Worker {
                 repetition: execution.repetition, workersLogger: logger, lease: execution.lease,
                 store: client, client: partition.client, keys: partition.keys, locks: handlers.locks, unsavedMeta: meta,
                 metaWriter: partition.metaWriter, shutdown: shutdownFlag)
+            let probe = ChaosProbe.current?.following(function, of: handlers)
+            probe?.beginJob(execution.job.text, function: function, payload: payload)
             let result: Result<[UInt8]?, any Error>
             do {
                 result = .success(try await traced(execution, function) { try await body(payload, context) })
             } catch {
                 result = .failure(error)
             }
+            probe?.end(execution.job.text, function: function)
             await partition.metaWriter.flush(meta)
             return .success(try result.get())
         } catch let error as RetryLater {

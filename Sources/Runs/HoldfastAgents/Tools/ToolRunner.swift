@@ -1,3 +1,4 @@
+import HoldfastJobs
 internal import HoldfastRuntime
 import Synchronization
 
@@ -42,6 +43,8 @@ struct ToolRunner: Sendable {
     private func outcome(of planned: AgentLoop.PlannedCall) async -> ToolOutcome {
         let (tool, context): (AnyTool, ToolContext) = (planned.tool, planned.context)
         await runtime.reach(AgentPoint.decided)
+        ChaosProbe.current?.beginStep(
+            context.idempotencyKey, function: tool.name, run: context.runID, isRepeatable: tool.effect.isRepeatable)
         let limit = min(runtime.now.advanced(by: tool.timeLimit), deadline)
         let raced = await runtime.race(until: limit) { () async -> Result<JSONValue, any Error> in
             do {
@@ -54,6 +57,7 @@ struct ToolRunner: Sendable {
             }
         }
         await runtime.reach(AgentPoint.effected)
+        ChaosProbe.current?.end(context.idempotencyKey, function: tool.name)
         if tool.rules.isRead, !raced.isLate {
             context.access?.findings.withLock {
                 $0.sighting = Sighting(raced.value, $0, comparing: tool.rules.names.recheck)

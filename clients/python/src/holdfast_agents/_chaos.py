@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import importlib
 import inspect
 import os
 import signal
@@ -15,12 +16,13 @@ import sys
 import threading
 import time
 from collections.abc import Awaitable, Callable
+from contextlib import AbstractContextManager
 from contextvars import ContextVar
 from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from . import _frames
+from . import _frames, calls
 
 _RUN: str | None = os.environ.get("HOLDFAST_CHAOS_RUN")
 _PROCESS: str = os.environ.get("HOLDFAST_CHAOS_PROCESS", "")
@@ -36,6 +38,18 @@ _DELAYS: tuple[float, ...] = (0.3,) * 10
 _current: ContextVar[Section | None] = ContextVar("holdfast_chaos_section", default=None)
 # By the name of a section: whether it holds a lock, and how many calls it made the last time.
 _known: dict[str, tuple[bool, int]] = {}
+
+
+def _load_probe() -> Any:
+    """The module that finds the places between effects. A run gives it to its workers, and to no other process."""
+    folder = os.environ.get("HOLDFAST_CHAOS_PROBE")
+    if not IS_ON or not folder:
+        return None
+    sys.path.append(folder)
+    return importlib.import_module("holdfast_probe")
+
+
+probe: Any = _load_probe()
 
 
 def chaos_point(name: str) -> None:
@@ -116,7 +130,10 @@ class Section:
                 self._delays = list(_DELAYS)
 
 
-def _profile(frame: FrameType, event: str, _: object) -> None:
+def _profile(frame: FrameType, event: str, argument: object) -> None:
+    # A thread has only one profile function.
+    if probe is not None:
+        probe.profile(frame, event, argument)
     section = _current.get()
     if section is not None and (caller := frame.f_back if event == "call" else frame if event == "c_call" else None):
         section.before_call(caller)
@@ -129,14 +146,19 @@ def block_section(frame: FrameType) -> Section:
 
 def step_section(function: Callable[..., Any], name: str, is_locked: bool) -> Callable[..., Any]:
     """The function of a step, executed as a section."""
-    section = functools.partial(Section, name, getattr(function, "__module__", None) or "", is_locked)
+    module = getattr(function, "__module__", None) or ""
+    section = functools.partial(Section, name, module, is_locked)
+    call = calls.current.get()
+
+    def trace() -> AbstractContextManager[object]:
+        return contextlib.nullcontext() if probe is None or call is None else probe.Trace(call.key, module)
 
     async def awaiting(result: Awaitable[Any]) -> Any:
-        with section():
+        with section(), trace():
             return await result
 
     def blocking(*args: Any, **kwargs: Any) -> Any:
-        with section():
+        with section(), trace():
             result = function(*args, **kwargs)
         # A lambda or a decorator may return the coroutine that does the work.
         return awaiting(result) if inspect.iscoroutine(result) else result
@@ -145,6 +167,16 @@ def step_section(function: Callable[..., Any], name: str, is_locked: bool) -> Ca
         return await awaiting(function(*args, **kwargs))
 
     return asynchronous if inspect.iscoroutinefunction(function) else blocking
+
+
+def job_function(function: Callable[..., Any], id: str, name: str, resolve: Callable[[Any], Any]) -> Callable[..., Any]:
+    """The function of a job, executed under the probe. `resolve` waits for a coroutine."""
+
+    def probed(*args: Any, **kwargs: Any) -> Any:
+        with probe.job(id, name, getattr(function, "__module__", None) or "", args, kwargs):
+            return resolve(function(*args, **kwargs))
+
+    return probed
 
 
 if IS_ON:

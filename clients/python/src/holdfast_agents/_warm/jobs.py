@@ -23,7 +23,7 @@ from rq.exceptions import NoSuchJobError
 from rq.serializers import DefaultSerializer, JSONSerializer
 from rq.timeouts import JobTimeoutException
 
-from .. import calls
+from .. import _chaos, calls
 from .._bridge.connection import Message
 from ..errors import to_answer
 from .channel import Channel
@@ -164,6 +164,8 @@ class Jobs:
             if event["callback"]:
                 self.channel.resolved(function(*self._callback_arguments(kwargs)))
                 return {}
+            if _chaos.probe is not None:
+                function = _chaos.job_function(function, job.id, name, self.channel.resolved)
             value = self.channel.resolved(function(*args, **kwargs))
             return _later(job, value) if isinstance(value, rq.job.Retry) else _stored(value, name, serializer)
         except (Exception, SystemExit) as error:

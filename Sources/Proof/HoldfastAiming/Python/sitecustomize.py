@@ -1,0 +1,184 @@
+"""Connects RQ's and Celery's own workers to a chaos run. Python imports it at its start, through PYTHONPATH.
+
+Both wait for minutes before they hand on the jobs of a worker that has gone. So each worker leaves a claim for what it
+has taken, the run marks the claims of its victims as abandoned, and the other workers end only these waits early. What
+happens to the job then is decided by the library's own code.
+"""
+
+from __future__ import annotations
+
+import functools
+import importlib.machinery
+import importlib.util
+import os
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import holdfast_probe as probe
+
+_NO_RETRY: str = "RQ repeats the job of a dead worker only if it has a retry left: enqueue it with retry=Retry(max=3)"
+_EARLY_ACK: str = "Celery acknowledges a task before it runs: give the task acks_late=True"
+# The score of an abandoned job in RQ's registry of started jobs, where a score is the time at which the job expires.
+_LONG_AGO: int = 1
+
+
+def _claim(kind: str, id: str) -> Path:
+    return Path(probe.ORDERS, "claims", f"{probe.WORKER}@{kind}-{id.encode().hex()[:200]}")
+
+
+def _abandoned(kind: str) -> Iterator[tuple[Path, str]]:
+    for file in (probe.ORDERS / "abandoned").glob(f"*@{kind}-*"):
+        try:
+            yield file, file.read_text()
+        except FileNotFoundError:
+            continue
+
+
+def _wrap(owner: Any, name: str) -> Callable[[Callable[..., Any]], None]:
+    """Replaces a function by one that gets the original as its first argument."""
+
+    def install(wrapper: Callable[..., Any]) -> None:
+        original = getattr(owner, name)
+
+        @functools.wraps(original)
+        def replacement(*args: Any, **kwargs: Any) -> Any:
+            return wrapper(original, *args, **kwargs)
+
+        setattr(owner, name, replacement)
+
+    return install
+
+
+def _expire_abandoned_jobs(worker: Any) -> bool:
+    """Returns whether a registry has such a job, so that RQ's maintenance is due."""
+    keys = [queue.started_job_registry.key for queue in worker.queues]
+    for file, id in _abandoned("rq"):
+        for key in keys:
+            members = [member.decode() for member in worker.connection.zrange(key, 0, -1)]
+            executions = [member for member in members if id in (member, member.rpartition(":")[0])]
+            if executions and probe.take(file):
+                worker.connection.zadd(key, dict.fromkeys(executions, _LONG_AGO), xx=True)
+    return any(worker.connection.zcount(key, _LONG_AGO, _LONG_AGO) for key in keys)
+
+
+def _connect_rq(rq: Any) -> None:
+    base = getattr(rq.worker, "BaseWorker", rq.Worker)
+
+    def owner(name: str) -> Any:
+        return base if hasattr(base, name) else rq.Worker
+
+    @_wrap(owner("register_birth"), "register_birth")
+    def register_birth(original: Any, worker: Any) -> None:
+        original(worker)
+        probe.record("serving", "rq", 0)
+
+    @_wrap(owner("dequeue_job_and_maintain_ttl"), "dequeue_job_and_maintain_ttl")
+    def dequeue(original: Any, worker: Any, timeout: int | None, *args: Any, **kwargs: Any) -> Any:
+        # An idle worker does its maintenance only between two waits for a job.
+        return original(worker, timeout and 1, *args, **kwargs)
+
+    maintainer = owner("should_run_maintenance_tasks")
+    is_due = maintainer.should_run_maintenance_tasks.fget
+    maintainer.should_run_maintenance_tasks = property(lambda worker: _expire_abandoned_jobs(worker) or is_due(worker))
+
+    @_wrap(owner("perform_job"), "perform_job")
+    def perform_job(original: Any, worker: Any, job: Any, *args: Any, **kwargs: Any) -> Any:
+        _claim("rq", job.id).write_text(job.id)
+        try:
+            return original(worker, job, *args, **kwargs)
+        finally:
+            probe.take(_claim("rq", job.id))
+
+    @_wrap(rq.job.Job, "_execute")
+    def execute(original: Any, job: Any) -> Any:
+        # This imports the job's module, whose lines are no places of the job.
+        module = getattr(job.func, "__module__", None) or ""
+        with probe.job(job.id, job.func_name, module, job.args, job.kwargs, None if job.retries_left else _NO_RETRY):
+            return original(job)
+
+
+def _expect_celery(_: Any) -> None:
+    """Celery may take long to start. Until then the run must not take it for a worker whose jobs it cannot see.
+
+    The worker's own history would say that it is ready.
+    """
+    probe.record("serving", "celery", 0, history="starting")
+
+
+def _connect_celery(trace: Any) -> None:
+    trace.signals.worker_init.connect(lambda **_: probe.record("serving", "celery", 0), weak=False)
+    connected: set[int] = set()
+
+    @_wrap(trace, "build_tracer")
+    def build_tracer(original: Any, name: str, task: Any, *args: Any, **kwargs: Any) -> Any:
+        if id(task) not in connected and not name.startswith("celery."):
+            connected.add(id(task))
+            _connect_task(task)
+        return original(name, task, *args, **kwargs)
+
+
+def _connect_task(task: Any) -> None:
+    @_wrap(task, "run")
+    def run(original: Any, /, *args: Any, **kwargs: Any) -> Any:
+        if task.request.called_directly or task.request.is_eager:
+            return original(*args, **kwargs)
+        caveat = None if task.acks_late else _EARLY_ACK
+        with probe.job(task.request.id, task.name, task.__module__, args, kwargs, caveat):
+            return original(*args, **kwargs)
+
+
+def _connect_celery_on_redis(transport: Any) -> None:
+    """Only Redis needs this. RabbitMQ delivers a message again when its consumer's connection ends."""
+
+    @_wrap(transport.QoS, "append")
+    def append(original: Any, qos: Any, message: Any, delivery_tag: str) -> None:
+        _claim("celery", delivery_tag).write_text(delivery_tag)
+        original(qos, message, delivery_tag)
+
+    @_wrap(transport.QoS, "ack")
+    def ack(original: Any, qos: Any, delivery_tag: str) -> None:
+        original(qos, delivery_tag)
+        probe.take(_claim("celery", delivery_tag))
+
+    @_wrap(transport.MultiChannelPoller, "on_poll_start")
+    def on_poll_start(original: Any, poller: Any) -> None:
+        if channel := next((channel for channel in poller._channels if channel.active_queues), None):
+            for file, delivery_tag in _abandoned("celery"):
+                if probe.take(file):
+                    channel.qos.restore_by_tag(delivery_tag)
+        original(poller)
+
+
+class _Connector:
+    """Waits for the application to import these modules, so that other Python programs of a worker start no slower."""
+
+    def find_spec(self, name: str, path: Any = None, target: Any = None) -> importlib.machinery.ModuleSpec | None:
+        spec = importlib.machinery.PathFinder.find_spec(name, path) if name in _CONNECTORS else None
+        if spec is not None:
+
+            @_wrap(spec.loader, "exec_module")
+            def exec_module(original: Any, module: Any) -> None:
+                original(module)
+                _CONNECTORS[name](module)
+
+        return spec
+
+
+def _import_hidden_sitecustomize() -> None:
+    """The user's environment may have a file of this name too."""
+    others = [folder for folder in sys.path if os.path.abspath(folder) != os.path.dirname(__file__)]
+    spec = importlib.machinery.PathFinder.find_spec("sitecustomize", others)
+    if spec is not None and spec.loader is not None:
+        spec.loader.exec_module(importlib.util.module_from_spec(spec))
+
+
+_CONNECTORS: dict[str, Callable[[Any], None]] = {
+    "rq": _connect_rq,
+    "celery.bin": _expect_celery,
+    "celery.app.trace": _connect_celery,
+    "kombu.transport.redis": _connect_celery_on_redis,
+}
+sys.meta_path.insert(0, _Connector())
+_import_hidden_sitecustomize()

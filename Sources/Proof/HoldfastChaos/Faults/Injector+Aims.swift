@@ -1,0 +1,85 @@
+import HoldfastAiming
+import HoldfastHistory
+import HoldfastProcess
+import HoldfastRuntime
+import Synchronization
+
+/// Faults of an application's workers that are aimed at the places in its jobs and steps.
+extension Injector {
+    /// Nil for a fault that is not aimed.
+    func aim(of entry: FaultPlan.Entry) async -> Aim? {
+        guard let aimer = tools.aimer else { return nil }
+        let isKill = entry.fault == .killWorker(at: entry.point)
+        if entry.point == Points.effected { return Aim(isKill: isKill, isAtEndOfJobs: true) }
+        if entry.point == Points.inside, await aimer.waitForWork() { return Aim(isKill: isKill) }
+        return entry.point == Points.aimed ? Aim(isKill: isKill) : nil
+    }
+
+    /// Repeats the last fault of a series at the places that it has left out.
+    func cover(after last: FaultPlan.Entry, until deadline: Instant) async {
+        guard scenario.budget.coverage > .zero, let aimer = tools.aimer, let aim = await aim(of: last) else { return }
+        while runtime.now < deadline, aimer.hasOpenPlaces(aim) {
+            guard await strike(last, aim, isExtra: true) else { return }
+        }
+    }
+
+    /// - Parameter isExtra: Whether the fault is a further one like this entry, which the plan does not have.
+    /// - Returns: False if no worker came to a place.
+    func strike(_ planned: FaultPlan.Entry, _ aim: Aim, isExtra: Bool = false) async -> Bool {
+        guard let aimer = tools.aimer else { return false }
+        for _ in 0..<3 {
+            guard let (order, stop) = await aimer.stopWorker(aim, isOpenOnly: isExtra) else { break }
+            guard let (victim, process) = await seize(stop) else { continue }
+            defer { free([victim.name]) }
+            let entry = isExtra ? extra(like: planned) : planned
+            aimer.spareWork(of: victim.name)
+            if case .pauseWorker(_, let span) = entry.fault {
+                note(entry, .pause, victim.name, "SIGSTOP at \(stop.description) for at least \(span.milliseconds) ms")
+                noteAim(order, of: entry)
+                confirm(entry, "the kernel lists it as stopped")
+                aimer.orders.abandonClaims(of: victim.name)
+                try? await runtime.sleep(for: span)
+                await aimer.waitForRepetition(of: stop)
+                // Otherwise it is luck whether the job has its next effect before its worker cancels it.
+                process.signal(.resume)
+                await aimer.waitForEnd(of: stop)
+                victim.signal(.resume)
+                heal(entry)
+            } else {
+                victim.signal(.kill)
+                await noteEnd(of: victim, by: entry, at: stop.description)
+                noteAim(order, of: entry)
+            }
+            return true
+        }
+        return false
+    }
+
+    private func noteAim(_ order: String, of entry: FaultPlan.Entry) {
+        history.note(.witness, HistoryFunction.aimed, [.text(order), .number(Int64(entry.number))])
+    }
+
+    /// Occupies and stops the whole worker of a process that has stopped itself.
+    /// - Returns: Nil if another fault has killed or resumed the process meanwhile.
+    private func seize(_ stop: WorkLog.Stop) async -> (Fleet.Member, ProcessIdentity)? {
+        guard await isStopped(stop.pid), let process = ProcessIdentity(pid: stop.pid) else { return nil }
+        while !occupy([stop.worker]) {
+            guard process.isStopped, (try? await runtime.sleep(for: .milliseconds(20))) != nil else { return nil }
+        }
+        if process.isStopped, let victim = fleet.members.first(where: { $0.name == stop.worker }), victim.signal(.stop)
+        {
+            return (victim, process)
+        }
+        free([stop.worker])
+        return nil
+    }
+
+    private func extra(like planned: FaultPlan.Entry) -> FaultPlan.Entry {
+        state.withLock { state in
+            state.tallies[planned.title]?.plan(planned.variant)
+            var entry = planned
+            entry.number = state.tallies.values.reduce(0) { $0 + $1.planned }
+            return entry
+        }
+    }
+}

@@ -1,0 +1,71 @@
+import Foundation
+import HoldfastRuntime
+
+/// Records the jobs and steps that a worker executes in a chaos run, and stops the worker after one of them if the run
+/// aims a fault there. `AimOrders` describes the files, and `HistoryFunction` the records.
+package struct ChaosProbe: Sendable {
+    /// Nil unless a chaos run has started this process as a worker.
+    package static let current: ChaosProbe? = ChaosProbe()
+
+    private let run: String
+    private let worker: String
+
+    private init?() {
+        guard getenv("HOLDFAST_CHAOS_PROBE") != nil, let run = getenv("HOLDFAST_CHAOS_RUN"),
+            let worker = getenv("HOLDFAST_CHAOS_PROCESS")
+        else { return nil }
+        self.run = String(cString: run)
+        self.worker = String(cString: worker)
+    }
+
+    func serve(lease: Duration) { record("serving", ["holdfast", lease.nanoseconds / 1_000_000]) }
+
+    /// Nil for jobs that are recorded elsewhere: runs by their steps, and Python's jobs by Python, which can read
+    /// their pickles.
+    func following(_ function: String, of handlers: HandlerRegistry) -> ChaosProbe? {
+        let isInternal = function.hasPrefix("holdfast.agent.") || function.hasPrefix(WebhookDelivery.function)
+        return isInternal || !handlers.functions.contains(function) ? nil : self
+    }
+
+    func beginJob(_ id: String, function: String, payload: JobPayload) {
+        let lists = (try? payload.call()).map { [$0.arguments, $0.keywords] } ?? []
+        let texts = lists.map { String(decoding: $0.dropFirst().dropLast(), as: UTF8.self) }.filter { !$0.isEmpty }
+        record("working", [id, function, "job", String(texts.joined(separator: ", ").prefix(200))])
+    }
+
+    package func beginStep(_ id: String, function: String, run: String, isRepeatable: Bool) {
+        record("working", [id, function, "step", run] + (isRepeatable ? [] : ["it is unprotected"]))
+    }
+
+    /// The work is done, and its outcome is not recorded yet.
+    package func end(_ id: String, function: String) {
+        let place = "the end of \(function)"
+        let orders = (try? FileManager.default.contentsOfDirectory(atPath: "\(run)/orders/aims")) ?? []
+        for order in orders where entries(of: "aims/\(order)").contains(place) && !entries(of: "spared").contains(id) {
+            guard unlink("\(run)/orders/aims/\(order)") == 0 else { continue }
+            record("reached", [order, id, place, place, Int(getpid())])
+            raise(SIGSTOP)
+            break
+        }
+        record("worked", [id])
+    }
+
+    private func entries(of file: String) -> [String] {
+        let bytes = FileManager.default.contents(atPath: "\(run)/orders/\(file)") ?? Data()
+        return bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// One write, so that a killed process leaves no half of a line.
+    private func record(_ function: String, _ value: [Any]) {
+        let event: [String: Any] = [
+            "time": LiveRuntime().now.nanoseconds, "process": "witness", "type": "info", "f": function, "value": value,
+            "client": worker,
+        ]
+        guard let json = try? JSONSerialization.data(withJSONObject: event) else { return }
+        let line = Array(json) + [UInt8(ascii: "\n")]
+        let file = open("\(run)/history/\(worker).jsonl", O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o600)
+        guard file >= 0 else { return }
+        defer { close(file) }
+        _ = write(file, line, line.count)
+    }
+}

@@ -1,0 +1,63 @@
+import HoldfastHistory
+import Testing
+
+/// What faults have done to an application's jobs: the coverage, the verdict and the story.
+@Suite struct WorkLogTests {
+    private typealias Note = (client: String, f: String, value: HistoryValue)
+
+    private let serving: Note = ("w1", "serving", ["holdfast", 3000])
+    private let kill: Note = ("chaos", "fault", [1, "kill", "w1", "SIGKILL"])
+
+    private func history(_ notes: [Note]) throws -> History {
+        try History(
+            notes.enumerated().map { second, note in
+                HistoryEvent(
+                    time: Int64(second) * 1_000_000_000, process: note.f == "fault" ? .nemesis : .witness, type: .info,
+                    f: note.f, value: note.value, client: note.client)
+            })
+    }
+
+    private func kills(_ notes: [Note]) throws -> Judgement? {
+        ApplicationCheck.judge(try history(notes)).first { $0.guarantee == ApplicationCheck.repetition }
+    }
+
+    @Test func aFailedCheckTellsTheStoryOfTheJobThatItNames() throws {
+        let history = try history([
+            serving, ("w1", "working", ["a", "pay", "job", "'order-1'"]),
+            ("w1", "working", ["b", "pay", "job", "'order-2'"]),
+            ("w1", "reached", ["o", "b", "shop.py:3 in pay", "shop.py:3 in pay", 7]), kill,
+            ("chaos", "aimed", ["o", 1]), ("w2", "working", ["b", "pay", "job", "'order-2'"]),
+            ("w2", "passed", ["b", ["shop.py:9 in pay"]]), ("w2", "worked", ["b"]),
+            ("w2", "working", ["c", "mail", "job", ""]), ("w2", "worked", ["c"]),
+            ("chaos", "checked", ["check", 1, ["order-2 was paid twice."]]),
+        ])
+        #expect(
+            ApplicationCheck.judge(history).first?.violations.first?.story == [
+                "the job b, pay('order-2')", "  2.0 s: w1 began execution 1",
+                "  4.0 s: w1 was killed at shop.py:3 in pay", "  6.0 s: w2 began execution 2",
+                "  8.0 s: w2 ended execution 2",
+            ])
+        let coverage = WorkLog(history).coverage
+        #expect(
+            coverage.map(\.cells) == [["mail", "1", "0", "0", "0", "0 of 1"], ["pay", "3", "2", "0", "1", "1 of 2"]])
+        #expect(coverage.map(\.gap) == ["mail, which no fault has interrupted", nil])
+    }
+
+    @Test func aKillBetweenTwoJobsGivesNoVerdict() throws {
+        let job: [Note] = [("w1", "working", ["a", "pay", "job", ""]), ("w1", "worked", ["a"])]
+        #expect(try kills([serving] + job + [kill])?.verdict == .unknown)
+        #expect(try kills([serving, job[0], kill])?.verdict == .valid)
+    }
+
+    @Test func killsOfWorkersWithoutProbesAreNotJudged() throws {
+        #expect(try kills([kill]) == nil)
+    }
+
+    @Test func aJobIsLostOnlyIfItDoesNotBeginAgain() throws {
+        let job: HistoryValue = ["a", "pay", "job", "", "It has no retry"]
+        let killed: [Note] = [serving, ("w1", "working", job), kill]
+        #expect(
+            try kills(killed)?.violations.first?.sentence == "a job of pay was lost with its worker. It has no retry")
+        #expect(try kills(killed + [("w2", "working", job)])?.verdict == .valid)
+    }
+}

@@ -1,0 +1,185 @@
+"""`holdfast chaos` aims its faults at jobs that have no line for it, on Holdfast's, RQ's and Celery's workers."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from holdfast_agents._program import find_program
+
+CELERY = Path(os.environ.get("HOLDFAST_CELERY_VENV") or Path(__file__).parents[4] / ".build/celery-venv")
+DATA = "the application's data is right"
+KILLS = "killed work is repeated"
+OURS = "exec $HOLDFAST_PROGRAM worker default --python shop --allow-pickle --lease 3s --concurrency 1"
+KILL = {"fault": "kill", "on": "worker", "at": ["1s"]}
+
+SHOP = """
+import os, sys, time, uuid
+import redis
+
+store = redis.Redis.from_url(os.environ["HOLDFAST_STORE"])
+
+def no_key(order):
+    store.rpush(order, "charge")
+
+def mark_before(order):
+    if store.sadd("charged", order):
+        store.rpush(order, "charge")  # after the mark
+
+def check_then_act(order):
+    if not store.llen(order):
+        store.rpush(order, "charge")
+
+def right(order):
+    store.sadd("charging", order)
+    store.eval("if redis.call('LLEN', KEYS[1]) == 0 then redis.call('RPUSH', KEYS[1], 'charge') end", 1, order)
+
+if os.environ["LIBRARY"] == "celery":
+    import celery
+    app = celery.Celery("shop", broker=os.environ["HOLDFAST_STORE"])
+    task = app.task(globals()[os.environ["JOB"]], name="shop.task", acks_late=bool(os.environ["RETRY"]))
+    enqueue = task.delay
+else:
+    import rq
+    def enqueue(order):
+        retry = rq.Retry(3) if os.environ["RETRY"] else None
+        rq.Queue(connection=store).enqueue("shop." + os.environ["JOB"], order, retry=retry)
+
+def load():
+    while True:
+        order = f"order-{uuid.uuid4().hex[:8]}"
+        enqueue(order)
+        store.rpush("accepted", order)
+        time.sleep(0.3)
+
+def check():
+    for order in store.lrange("accepted", 0, -1):
+        if store.llen(order) != 1:
+            sys.exit(f"{order.decode()} was charged {store.llen(order)} times")
+
+if __name__ == "__main__":
+    globals()[sys.argv[1]]()
+"""
+
+
+@pytest.fixture
+def chaos(tmp_path):
+    (tmp_path / "shop.py").write_text(SHOP)
+
+    def call(*words, job, library="rq", retry="yes"):
+        programs = CELERY / "bin" if library == "celery" else Path(sys.executable).parent
+        variables = {"JOB": job, "LIBRARY": library, "RETRY": retry, "PATH": f"{programs}:{os.environ['PATH']}"}
+        variables["HOLDFAST_PROGRAM"] = str(find_program())
+        command = [find_program(), "chaos", *words, "--json"]
+        ended = subprocess.run(command, cwd=tmp_path, env=os.environ | variables, capture_output=True, text=True)
+        assert '"results"' in ended.stdout, ended.stdout + ended.stderr
+        result = json.loads(ended.stdout)["results"][0]
+        return result | {"rows": {row["guarantee"]: row for row in result["judgements"]}}
+
+    def run(job, faults, library="rq", retry="yes", **commands):
+        application = {"worker": OURS, "load": "python shop.py load", "check": "python shop.py check"}
+        scenario = {"about": "Each order is charged once.", "application": application | commands, "faults": faults}
+        scenario |= {"topology": {"nodes": 0, "workers": 2}, "budget": {"seconds": 2, "coverage": "60s"}}
+        (tmp_path / "chaos.yml").write_text(json.dumps(scenario))
+        return call("run", "chaos.yml", "--report", "report", job=job, library=library, retry=retry)
+
+    run.call = call
+    return run
+
+
+def story(result, row=DATA):
+    assert result["rows"][row]["verdict"] == "invalid", result["rows"]
+    return "\n".join(result["rows"][row]["violations"][0]["story"])
+
+
+def test_a_kill_falls_between_the_work_and_its_record(chaos):
+    told = story(chaos("no_key", [KILL | {"points": ["job.effected"]}]))
+    assert "shop.no_key('order-" in told and "was killed at the end of shop.no_key (shop.py:8 in no_key)" in told
+    assert "ended execution 2" in told
+
+
+def test_a_kill_between_effects_is_told_and_replayed(chaos, tmp_path):
+    line = next(number for number, text in enumerate(SHOP.split("\n"), 1) if "after the mark" in text)
+    words = f"was killed at shop.py:{line} in mark_before"
+    result = chaos("mark_before", [KILL], queues=["default"])
+    assert words in story(result)
+    [row] = result["coverage"]
+    assert (row["function"], row["placesNotKilled"]) == ("shop.mark_before", []) and row["repeated"] >= 2
+    for name, part in (("junit.xml", words), ("report.html", words), ("report.html", ">Jobs hit<")):
+        assert part in (tmp_path / "report/chaos-1" / name).read_text()
+    assert words in story(chaos.call("replay", "report/chaos-1", job="mark_before"))
+
+
+def test_a_pause_lasts_until_the_repetition_has_run(chaos):
+    told = story(chaos("check_then_act", [KILL | {"fault": "pause", "for": "100ms"}]))
+    assert told.index("was paused at shop.py") < told.index("ended execution 2") < told.index("ended execution 1")
+
+
+def test_a_right_job_passes_with_its_coverage(chaos):
+    result = chaos("right", [KILL, KILL | {"fault": "pause"}], queues=["default"])
+    assert result["verdict"] == "valid", result["rows"]
+    [row] = result["coverage"]
+    assert row["killed"] >= 2 and row["paused"] >= 1 and row["repeated"] >= 3 and not row["placesNotKilled"]
+
+
+def test_kills_of_idle_workers_give_no_verdict(chaos, tmp_path):
+    # The only job comes after the kill.
+    load = (
+        "until test -e $HOLDFAST_CHAOS_RUN/logs/w1.2.log -o -e $HOLDFAST_CHAOS_RUN/logs/w2.2.log; do sleep 0.1; done; "
+        "test -e once || { python -c 'import shop; shop.enqueue(\"order-1\")' && touch once; }"
+    )
+    operations = ["until test -e once; do sleep 0.1; done"]
+    result = chaos("no_key", [KILL | {"points": ["any"]}], load=load, operations=operations, queues=["default"])
+    assert result["verdict"] == "unknown" and "no kill has interrupted" in result["rows"][KILLS]["doubt"]
+    assert "Not tested: shop.no_key, which no fault" in (tmp_path / "report/chaos-1/junit.xml").read_text()
+
+
+def test_a_command_is_killed_after_its_work(chaos):
+    result = chaos(
+        "no_key",
+        [KILL],
+        worker="exec $HOLDFAST_PROGRAM worker default --allow-commands --lease 3s --concurrency 1",
+        load='$HOLDFAST_PROGRAM enqueue default -- sh -c "echo order-$$ >> charges"; sleep 0.3',
+        check='test -z "$(sort charges | uniq -d)"',
+        queues=["default"],
+    )
+    assert "was killed at the end of holdfast.command" in story(result)
+
+
+WORKERS = {
+    "rq": "exec rq worker --url $HOLDFAST_STORE",
+    "celery": "exec celery -A shop worker --concurrency 1 --without-mingle --without-gossip",
+}
+
+
+@pytest.fixture(params=WORKERS)
+def library(request):
+    if request.param == "celery":
+        subprocess.run([Path(__file__).parents[4] / "scripts/venv.sh", "celery"], check=True)
+    return request.param
+
+
+def test_other_workers_repeat_a_job_without_their_timeouts(chaos, library):
+    result = chaos("no_key", [KILL], library, worker=WORKERS[library])
+    assert "ended execution 2" in story(result) and result["rows"][KILLS]["verdict"] == "valid"
+
+
+def test_other_workers_pass_with_a_right_job(chaos, library):
+    result = chaos("right", [KILL, KILL | {"fault": "pause"}], library, worker=WORKERS[library])
+    assert result["verdict"] == "valid" and result["coverage"][0]["repeated"] >= 3, result
+
+
+def test_a_job_that_is_lost_with_its_worker_is_the_finding(chaos, library):
+    result = chaos("no_key", [KILL], library, retry="", worker=WORKERS[library])
+    assert "it did not begin again" in story(result, KILLS)
+    assert {"rq": "Retry(", "celery": "acks_late"}[library] in result["rows"][KILLS]["violations"][0]["sentence"]
+
+
+@pytest.mark.parametrize("fault", ["delay", "reset", "drop-replies"])
+def test_the_link_to_the_store_suffers_faults(chaos, fault):
+    result = chaos("right", [{"fault": fault, "on": "store", "at": ["1s"], "for": "3s"}])
+    [tally] = result["faults"]
+    assert (tally["title"], tally["confirmed"]) == (f"{fault} store", 1)
