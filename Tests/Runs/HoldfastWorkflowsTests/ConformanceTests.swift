@@ -101,14 +101,12 @@ import Testing
             }
         }
 
-        func end(of scenario: Scenario) async throws -> String {
-            guard scenario.callerHoldsLock == true else { return try await end(of: scenario, scenario.code) }
-            return try await cluster.locks.withLock(id) { _ in try await end(of: scenario, scenario.code) }
-        }
-
         func end(of scenario: Scenario, _ code: [Instruction]) async throws -> String {
             let workflow = Workflow(id) { (run, _: String) in try await play(code, in: run) }
-            do { _ = try await cluster.runs.run(workflow, "go", id: id) } catch { return Self.end("\(error)") }
+            let execute: @Sendable () async throws -> Void = { _ = try await cluster.runs.run(workflow, "go", id: id) }
+            do {
+                if scenario.callerHoldsLock == true { try await hold(.exclusive, execute) } else { try await execute() }
+            } catch { return Self.end("\(error)") }
             if let end = try await cluster.runs.end(of: id) { return Self.end(end.reason) }
             let open = try #require(try await cluster.runs.approvals(of: id).first)
             if open.question.tool == scenario.lockTakenDuring { try await hold(.exclusive) {} }
@@ -118,10 +116,7 @@ import Testing
         }
 
         private static func end(_ reason: String) -> String {
-            let signs = [
-                "was free while the run waited": "gap", "has changed since": "changed", "sold out": "refused",
-                "a workflow's code cannot": "forbidden",
-            ]
+            let signs = ["was free while the run waited": "gap", "has changed since": "changed", "sold out": "refused"]
             return signs.first { reason.contains($0.key) }?.value ?? reason
         }
     }
@@ -133,7 +128,7 @@ import Testing
             for (number, scenario) in scenarios.enumerated() {
                 let player = Player(cluster: cluster, id: "s\(number)")
                 let rule = Comment(rawValue: scenario.rule)
-                let end = try await player.end(of: scenario)
+                let end = try await player.end(of: scenario, scenario.code)
                 let runs = try await cluster.runs.list().count { $0.agent == "\(player.id)-other" }
                 let jobs = try await cluster.queue(player.id).counts().queued
                 #expect(end == scenario.end, rule)

@@ -115,6 +115,8 @@ class Player:
 def test_a_scenario_has_its_result(client, name, scenario):
     notes = client.map("holdfast/waiting-locks").range()
     player = Player(client, name)
+    if scenario.get("isForbiddenInPython"):
+        scenario = scenario | {"end": "forbidden", "effects": []}
     with hf.lock(name) if scenario.get("callerHoldsLock") else contextlib.nullcontext():
         assert player.end(scenario, scenario["code"]) == scenario["end"]
     assert player.effects == scenario["effects"]

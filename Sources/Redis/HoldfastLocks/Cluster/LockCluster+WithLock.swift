@@ -54,9 +54,22 @@ extension LockCluster {
         _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
         if reentrant, let outer = try ReentrantLeases.lease(covering: request, of: self) {
-            return try await outcome(under: outer, await Self.capture { try await body(outer) })
+            let result = await Self.capture {
+                guard let observer = Self.blockObserver, !observer.hasEntered(outer) else {
+                    return try await body(outer)
+                }
+                // The lease is that of the run's caller, and the next execution may have another one.
+                return try await observer.observe(outer, revoke: {}) { try await body(outer) }
+            }
+            return try await outcome(under: outer, result)
         }
-        let lease = try await take(request, wait: wait)
+        return try await holdObserved(try await take(request, wait: wait), atMost: holdAtMost, body)
+    }
+
+    /// Like ``hold(_:atMost:_:)``. In a workflow's code it also notices if another client has the lock during a wait.
+    func holdObserved<Result: Sendable>(
+        _ lease: Lease, atMost holdAtMost: Duration?, _ body: @escaping @Sendable (Lease) async throws -> Result
+    ) async throws -> Result {
         guard let observer = Self.blockObserver else { return try await hold(lease, atMost: holdAtMost, body) }
         let revoke: @Sendable () async -> Void = {
             self.declareLost(lease, "its holder was stopped")

@@ -1,5 +1,8 @@
 /// Surrounds the bodies of `withLock` in a workflow's code, which gives up its locks whenever its run waits.
 package protocol LockBlockObserver: Sendable {
+    /// Whether the caller is in a block with which the workflow's code has taken this lease.
+    func hasEntered(_ lease: Lease) -> Bool
+
     /// Calls `body` while the lease is held.
     /// - Parameter revoke: Frees the lock of a body that will never return.
     func observe<Value: Sendable>(

@@ -28,6 +28,8 @@ struct CodeObserver: ClientCall.Recorder, LockBlockObserver {
         return try await execution.record(call)
     }
 
+    func hasEntered(_ lease: Lease) -> Bool { Branch.current.locks.contains { $0.name == lease.name.text } }
+
     func observe<Value: Sendable>(
         _ lease: Lease, revoke: @escaping @Sendable () async -> Void, _ body: @Sendable () async throws -> Value
     ) async throws -> Value {

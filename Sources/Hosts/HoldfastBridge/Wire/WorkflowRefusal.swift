@@ -1,6 +1,8 @@
+import HoldfastLocks
+
 /// A use of locks that a workflow's code must leave to its steps. The code gives up its locks whenever its run waits,
 /// and a replay must come to the same result.
-package enum WorkflowRefusal: Sendable {
+enum WorkflowRefusal: Sendable {
     /// A replay may get another slot, so nothing shows whether somebody else had the first one meanwhile.
     case slot
     /// A replay passes the block at another speed, so the limit would end it at another step, or not at all.
@@ -9,7 +11,7 @@ package enum WorkflowRefusal: Sendable {
     /// The caller's lease may be another one in each execution, and a worker has none.
     case leaseOfCaller
 
-    package func error(for name: LockName) -> LockError {
+    func error(for name: LockName) -> LockError {
         .invalid("\(name): a workflow's code cannot \(advice)")
     }
 
