@@ -21,7 +21,9 @@ final class RequestBatch: ReplySink {
         let reply: NodeReply
         let node: Int
 
-        func deliver() { for step in steps { step.receiver.receive(reply, phase: step.request.phase, from: node) } }
+        func deliver(by dispatcher: RequestDispatcher) {
+            for step in steps { dispatcher.deliver(reply, to: step, from: node) }
+        }
     }
 
     private let steps: [Step]
@@ -102,7 +104,7 @@ final class RequestBatch: ReplySink {
     }
 
     private func answer(_ step: Step, _ reply: NodeReply, _ node: Int) {
-        step.receiver.receive(reply, phase: step.request.phase, from: node)
+        dispatcher.deliver(reply, to: step, from: node)
     }
 
     private func answerAll(_ reply: NodeReply, _ node: Int) { for step in steps { answer(step, reply, node) } }
@@ -121,7 +123,7 @@ final class RequestBatch: ReplySink {
         var refused: [Refusal] = []
         var scratch: [UInt8] = []
         RequestBatch(wanted, dispatcher, bySource: true).submit(to: [node], holding: false, &scratch, &refused)
-        for refusal in refused { refusal.deliver() }
+        for refusal in refused { refusal.deliver(by: dispatcher) }
         // A round may have ended meanwhile, and its release may be ahead of this request.
         for step in wanted { step.receiver.wasSent(step.request, lateTo: node) }
     }

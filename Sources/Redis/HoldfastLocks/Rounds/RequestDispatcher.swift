@@ -95,7 +95,7 @@ final class RequestDispatcher: Sendable {
         if holding, !isEmpty {
             for node in nodes { node.client.flush() }
         }
-        for refusal in refused { refusal.deliver() }
+        for refusal in refused { refusal.deliver(by: self) }
     }
 
     private func submit(

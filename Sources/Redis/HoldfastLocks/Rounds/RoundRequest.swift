@@ -30,6 +30,12 @@ final class RoundRequest: Sendable {
     /// Whether it ends with the node's record and a run id. Without a vote, that is the run id of the connection.
     var namesRun: Bool { needsVote || script === LockScripts.releaseReserved }
 
+    /// Whether it frees what an owner has. Owner values are never used again, so it may arrive at any later time.
+    var isRelease: Bool {
+        [LockScripts.release, LockScripts.releaseShared, LockScripts.releaseReserved, LockScripts.withdraw]
+            .contains { $0 === script }
+    }
+
     /// Whether ``LockScripts/together`` can carry it out with others.
     var travelsTogether: Bool {
         script === LockScripts.grant && keys.count == 2 && arguments.count == 3

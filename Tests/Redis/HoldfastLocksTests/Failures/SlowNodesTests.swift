@@ -94,7 +94,6 @@ import Testing
             try await eventually { stage.locks.votingNodes == 0 }
             await stage.locks.release(lease)
             #expect(!lease.isValid)
-            for node in 0..<5 { stage.link(node).heal() }
             try await stage.withAnother { another in
                 let error = await #expect(throws: LockError.self) {
                     try await another.acquire(stage.name, ttl: .seconds(50))
