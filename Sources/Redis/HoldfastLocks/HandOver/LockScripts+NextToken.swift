@@ -21,7 +21,8 @@ extension LockScripts {
         name: "reserve", names: names(with: Extend.self) + keysOfLock,
         """
         \(checkVote)
-        \(checkHolder)
+        if redis.pcall('GET', $key.lock) ~= $arg.owner then return {$reply.refused, 0} end
+        if tonumber(redis.call('GET', $key.counter) or 0) > tonumber($arg.token) then return {$reply.refused, 0} end
         \(renewFirstLock)
         local token = $arg.token + 2
         if token >= $tokenLimit then return 0 end
@@ -68,7 +69,7 @@ extension LockScripts {
                 return true
             end
         end
-        if $reservation.owner == $arg.owner then
+        if $reservation.owner == $arg.owner and $reservation.run then
             if $reservation.run ~= $runID then
                 if redis.call('PTTL', lock) > longest then redis.call('PEXPIRE', lock, $arg.longest) end
                 return 1
@@ -81,8 +82,7 @@ extension LockScripts {
         return 1
         """)
 
-    /// Lua: defines `hasReserved(lock, owner, counter)`, which tells whether this owner raised the counter to reserve
-    /// the next token.
+    /// Lua: defines `hasReserved(lock, owner, counter)`, which tells whether this owner raised the counter itself.
     static let hasReserved: LuaFragment = LuaFragment(
         defines: "hasReserved", names: names,
         """

@@ -4,7 +4,7 @@ public struct HeldLock: Sendable, Hashable {
     public struct Holding: Sendable, Hashable {
         /// The node's place in the configuration.
         public var node: Int
-        /// The node's fencing counter for the name, before any reservation for the next holder; nil if there is none.
+        /// The node's fencing counter for the name, before the holder raised it any further; nil if there is none.
         public var counter: FencingToken?
         /// The time until the lock expires at the node; nil if it never does.
         public var remaining: Duration?

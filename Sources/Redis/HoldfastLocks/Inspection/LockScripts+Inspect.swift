@@ -12,13 +12,13 @@ extension LockScripts {
         """
         local found = {}
         \(now)
-        \(hasReserved)
+        \(readToken)
         for place = 1, #KEYS, $#name do
             local owner = redis.pcall('GET', $name.lock(place))
             local count = redis.pcall('GET', $name.counter(place))
             if type(count) ~= 'string' then count = '' end
             if type(owner) == 'string' then
-                if hasReserved($name.lock(place), owner, count) then count = string.format('%.0f', count - 2) end
+                count = readToken($name.lock(place), owner, count)
                 found[#found + 1] = {place, owner, redis.call('PTTL', $name.lock(place)), count, 0}
             elseif owner then
                 local readers = redis.pcall('ZRANGEBYSCORE', $name.lock(place), '(' .. now, '+inf', 'WITHSCORES')
@@ -30,6 +30,18 @@ extension LockScripts {
             end
         end
         return found
+        """)
+
+    /// Lua: defines `readToken(lock, owner, counter)`, which gives the counter as it was before this owner raised it.
+    static let readToken: LuaFragment = LuaFragment(
+        defines: "readToken", names: names,
+        """
+        local function readToken(lock, owner, counter)
+            local reservation = redis.pcall('HMGET', $key.reservation(lock), $list(reservation: $
+              $reservationField.owner, $reservationField.token, $reservationField.run, $reservationField.held))
+            if $reservation.owner ~= owner or $reservation.token ~= counter then return counter end
+            return $reservation.run and string.format('%.0f', counter - 2) or $reservation.held
+        end
         """)
 
     enum InspectLines: String, ScriptParameter { case mostTickets }

@@ -12,26 +12,28 @@ package struct DetachedLeases: Sendable {
         timeout = max(cluster.configuration.nodeTimeout, .seconds(1))
     }
 
-    /// Extends a lock at the nodes that hold it.
+    /// Extends a lock at the nodes that hold it. Only if they are a majority is it brought to the others too.
     /// - Parameter owner: The owner value of the lock.
     /// - Returns: how long the lock is valid now. Nil if no majority holds it any more.
     package func renew(_ name: LockName, owner: String, token: FencingToken, ttl: Duration) async -> Duration? {
         try? await cluster.awaitStore(for: name.text, ttl: ttl, wait: .none, isDurable: false)
         let validity = Validity(start: cluster.runtime.now, ttl: ttl)
         let requests = OwnerRequests(LockRequest(name, ttl: ttl), owner: owner, keys: cluster.keys)
-        let verdict = await ask(RenewalMachine(cluster.quorum), requests.keep(token))
+        let round = Round(RenewalMachine(cluster.quorum), cluster.rounds)
+        guard await round.run(requests.keep(token), to: cluster.quorum.all, timeout: timeout) == .renewed else {
+            return nil
+        }
+        let deadline = cluster.runtime.now.advanced(by: min(cluster.configuration.nodeTimeout, ttl / 10))
+        await cluster.repair(requests, token: token, doubtful: [], holding: round.look(\.holding), until: deadline)
         let left = validity.remaining(at: cluster.runtime.now)
-        return verdict == .renewed && left > .zero ? left : nil
+        return left > .zero ? left : nil
     }
 
     /// Frees a lock at all nodes.
     /// - Returns: whether a majority has answered.
     package func release(_ name: LockName, owner: String) async -> Bool {
         let requests = OwnerRequests(LockRequest(name, ttl: .zero), owner: owner, keys: cluster.keys)
-        return await ask(ReleaseMachine(cluster.quorum, asked: cluster.nodes.count), requests.release)
-    }
-
-    private func ask<Machine: RoundMachine>(_ machine: Machine, _ request: RoundRequest) async -> Machine.Verdict {
-        await Round(machine, cluster.rounds).run(request, to: cluster.quorum.all, timeout: timeout)
+        return await Round(ReleaseMachine(cluster.quorum, asked: cluster.nodes.count), cluster.rounds)
+            .run(requests.release, to: cluster.quorum.all, timeout: timeout)
     }
 }

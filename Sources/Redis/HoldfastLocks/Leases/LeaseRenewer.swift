@@ -5,6 +5,9 @@ struct LeaseRenewer: Sendable {
     /// The age at which a lease spreads to the nodes that were not asked for it. Most leases are released sooner.
     private static let spreadsAfter = Duration.milliseconds(50)
 
+    /// How long the slower nodes get for their answers to a renewal, before the lease is brought back to them.
+    private static let lateAnswers: Duration = .milliseconds(100)
+
     private let cluster: LockCluster
     private let lease: Lease
     /// When the lease must end; nil for no limit.
@@ -32,6 +35,7 @@ struct LeaseRenewer: Sendable {
     func run() async {
         let runtime = cluster.runtime
         var next = firstRenewal
+        var token = lease.storedToken
         while !Task.isCancelled {
             let expiry = lease.validUntil.advanced(by: .zero - margin)
             let lastMoment = limit.map { min($0, expiry) } ?? expiry
@@ -41,26 +45,45 @@ struct LeaseRenewer: Sendable {
                 return cluster.declareLost(lease, "it was held for as long as was allowed")
             }
             guard start < lastMoment else { return cluster.declareLost(lease, "it could not be renewed in time") }
-            switch await renew(within: min(cluster.configuration.nodeTimeout, start.duration(to: lastMoment))) {
+            let round = Round(RenewalMachine(cluster.quorum), cluster.rounds)
+            let timeout = min(cluster.configuration.nodeTimeout, start.duration(to: lastMoment))
+            switch await renew(with: token, in: round, within: timeout) {
             case .renewed:
                 lease.renewed(Validity(start: start, ttl: lease.ttl))
                 cluster.meters.renewed()
                 cluster.notify(.renewed(lease))
                 next = start.advanced(by: lease.ttl / 3)
+                token = await repair(with: token, after: round, until: min(next, limit ?? next))
             case .failed(definite: true):
-                return cluster.declareLost(lease, "a majority of nodes no longer holds it")
+                let isRevoked = round.look(\.isRevoked)
+                return cluster.declareLost(
+                    lease, isRevoked ? "an operator has revoked it" : "a majority of nodes no longer holds it")
             case .failed(definite: false): next = runtime.now.advanced(by: cluster.configuration.firstRetry)
             }
         }
     }
 
     /// Asks all nodes once.
-    private func renew(within timeout: Duration) async -> RenewalMachine.Verdict {
+    private func renew(
+        with token: FencingToken, in round: Round<RenewalMachine>, within timeout: Duration
+    ) async -> RenewalMachine.Verdict {
         let all = cluster.quorum.all
         lease.spreads(to: all)
         let hedgeDelay = cluster.configuration.asks == .all ? nil : cluster.rounds.hedgeDelay
-        return await Round(RenewalMachine(cluster.quorum), cluster.rounds).run(
-            lease.requests.extend(lease.storedToken, doubtful: lease.doubtful()), to: all,
+        return await round.run(
+            lease.requests.extend(token, doubtful: lease.doubtful()), to: all,
             hedgeAfter: hedgeDelay?.current(within: timeout), timeout: timeout)
+    }
+
+    /// Brings the lease back to the nodes that have not renewed it in that round.
+    /// - Returns: The number for the next renewal.
+    private func repair(
+        with token: FencingToken, after round: Round<RenewalMachine>, until deadline: Instant
+    ) async -> FencingToken {
+        guard round.look(\.holding) != cluster.quorum.all else { return token }
+        let runtime = cluster.runtime
+        try? await runtime.sleep(until: min(runtime.now.advanced(by: min(Self.lateAnswers, lease.ttl / 10)), deadline))
+        return await cluster.repair(
+            lease.requests, token: token, doubtful: lease.doubtful(), holding: round.look(\.holding), until: deadline)
     }
 }

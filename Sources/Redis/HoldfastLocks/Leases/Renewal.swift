@@ -76,16 +76,26 @@ struct RenewalMachine: RoundMachine {
     }
 
     private var renewal: Renewal
+    /// The nodes that have answered that they have the lease, also after the verdict.
+    private(set) var holding: NodeSet = []
+    private(set) var isRevoked: Bool = false
 
     init(_ quorum: Quorum) { renewal = Renewal(quorum) }
 
     mutating func receive(_ reply: NodeReply, phase: Int, from node: Int) -> RoundAction<Verdict> {
+        let answer: Renewal.Answer
         switch reply {
-        case .answer(.done, _): step(renewal.receive(.renewed))
-        case .answer(.restored, _): step(renewal.receive(.repaired))
-        case .answer(.refused, _): step(renewal.receive(.refused(.lostHold)))
-        default: step(renewal.receive(.refused(reply.refusal)))
+        case .answer(.done, _): answer = .renewed
+        case .answer(.restored, _): answer = .repaired
+        case .answer(.refused, _), .answer(.revoked, _): answer = .refused(.lostHold)
+        default: answer = .refused(reply.refusal)
         }
+        switch reply {
+        case .answer(.done, _), .answer(.restored, _): holding.insert(node)
+        case .answer(.revoked, _): isRevoked = true
+        default: break
+        }
+        return step(renewal.receive(answer))
     }
 
     mutating func expire() -> RoundAction<Verdict> { step(renewal.expire()) }

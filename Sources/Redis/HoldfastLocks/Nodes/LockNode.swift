@@ -13,6 +13,10 @@ final class LockNode: Sendable {
         case waiting(String)
         /// The node belongs to another cluster or another place, and is never used.
         case foreign(String)
+        /// The locks have moved, and this is the advice. The node may yet join the cluster that this client lists.
+        case retired(String)
+
+        var isRetired: Bool { if case .retired = self { true } else { false } }
 
         static func voting(runID: String) -> Standing {
             .voting(runID: runID, encoded: RedisCommand.encodeArgument(RedisArgument(runID)))
@@ -21,6 +25,7 @@ final class LockNode: Sendable {
 
     let index: Int
     let client: RedisClient
+    let unconfirmed: UnconfirmedReleases = UnconfirmedReleases()
     private let standing: Shared
     private let changes: AsyncStream<Void>.Continuation
     private let slowUntil = Mutex<Instant?>(nil)
@@ -73,8 +78,10 @@ final class LockNode: Sendable {
     /// again.
     func requestCheck() {
         standing.value.withLock { $0 = .unknown }
-        changes.yield()
+        wakeAdmitter()
     }
+
+    func wakeAdmitter() { changes.yield() }
 
     /// The node was slower than others. Attempts that can choose avoid it for a while.
     func markSlow(at now: Instant) {

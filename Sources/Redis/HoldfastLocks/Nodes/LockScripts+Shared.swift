@@ -75,19 +75,30 @@ extension LockScripts {
     /// ARGV: owner value, token, TTL in ms, the indices of the nodes where the grant may have arrived late (each
     /// between spaces; '' for none), run id.
     /// Returns: 0 renewed; {2, 0} let in again: it counts from the next round on only; {0, ms left or -1} a
-    /// writer holds the lock, or was granted it in between; {-1, 0} this incarnation may not vote.
+    /// writer holds the lock, or was granted it in between; {-7, 0} it was revoked; {-1, 0} this incarnation may not
+    /// vote.
     /// Atomic: no writer can be granted the lock between the check and the renewal.
     static let extendShared = RedisScript(
-        name: "extend.shared",
-        names: names(with: Extend.self) + keysOfLock + .macros(["arg.doubtfulNodes": "ARGV[$#arg.rest]"]),
+        name: "extend.shared", names: extendSharedNames,
         """
         \(checkVote)
+        \(extendSharedStep)
+        """)
+
+    static let extendSharedNames: LuaNames =
+        names(with: Extend.self) + keysOfLock + .macros(["arg.doubtfulNodes": "ARGV[$#arg.rest]"])
+
+    /// Lua: the step of ``extendShared``.
+    static let extendSharedStep: LuaFragment = LuaFragment(
+        needs: "floor high vote", defines: "place kind token isKept isSure", names: extendSharedNames,
+        """
         local place = 1
         local kind = redis.call('TYPE', $lock(place)).ok
         if kind ~= 'none' and kind ~= $readersType then return {$reply.refused, redis.call('PTTL', $lock(place))} end
         local token = tonumber($arg.token)
         \(now)
         \(dropReaders)
+        if redis.call('ZSCORE', $lock(place), $revoked($arg.owner)) then return {$reply.revoked, 0} end
         local isKept = redis.call('ZSCORE', $lock(place), $arg.owner)
         local isSure = isKept and ($arg.doubtfulNodes == ''
             or not string.find($arg.doubtfulNodes, ' ' .. redis.call('HGET', $key.node, $nodeField.index) .. ' ', 1, $

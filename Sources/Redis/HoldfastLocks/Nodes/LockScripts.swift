@@ -18,14 +18,14 @@ package import HoldfastRedis
 /// small command.
 package enum LockScripts {
     static let all =
-        exclusive + shared + line + nextToken + [vacant, keep, withdraw] + admission + versions + [
+        exclusive + shared + line + nextToken + repair + [vacant, keep, withdraw] + admission + versions + [
             admitStore, MarkLog.script,
         ]
     /// Every script of this module, for reviewers and for the linter.
     package static let catalogue: [RedisScript] =
         all + [
             forget, level, sift, permissions, trialWrite, census, inspect, inspectLines, chooseNodes, beginMove,
-            finishMove,
+            finishMove, retire, join, revoke,
         ]
     static let exclusive = [grant, confirm, extend, release, together]
 
@@ -142,12 +142,13 @@ package enum LockScripts {
     ///
     /// A node whose counter is above the token no longer counts, even if it holds the key. It may have granted the lock
     /// to another owner, lost that key, and restored the lock for this owner; and the other owner's token may have been
-    /// issued since. The exception is a counter that the holder has raised itself; see ``reserve``.
+    /// issued since. The exception is a counter that the holder has raised itself; see ``reserve`` and ``raise``.
     ///
     /// KEYS: L of each name, C of each name, node.
     /// ARGV: owner value, token, TTL in ms, run id.
     /// Returns: 0 renewed; {2, 0} a key was gone and is set again: it counts from the next round on only; {0, ms left
-    /// or -1} another owner has a lock, or was granted it in between; {-1, 0} this incarnation may not vote.
+    /// or -1} another owner has a lock, or was granted it in between; {-7, 0} it was revoked; {-1, 0} this
+    /// incarnation may not vote.
     /// Atomic: no lock can be granted between the check and the renewal.
     static let extend = RedisScript(
         name: "extend", names: names(with: Extend.self),
@@ -160,6 +161,7 @@ package enum LockScripts {
         for place = 1, names do
             local owner = redis.pcall('GET', $lock(place))
             if not owner then complete = false
+            elseif owner == $revoked($arg.owner) then return {$reply.revoked, 0}
             elseif owner ~= $arg.owner then return {$reply.refused, redis.call('PTTL', $lock(place))} end
             local counter = redis.call('GET', $counter(place))
             if tonumber(counter or 0) > token then
@@ -170,7 +172,9 @@ package enum LockScripts {
         if complete then
             \(renewFirstLock)
             for place = 2, names do redis.call('PEXPIRE', $lock(place), $arg.ttl) end
-            if isReserved then redis.call('PEXPIRE', $key.reservation($lock(1)), $arg.ttl) end
+            for place = 1, isReserved and names or 0 do
+                redis.call('PEXPIRE', $key.reservation($lock(place)), $arg.ttl)
+            end
             return $renewed
         end
         if floor > token then return {$reply.refused, $unknownTime} end
@@ -195,8 +199,11 @@ package enum LockScripts {
         name: "keep", names: names(with: Extend.self) + keysOfLock,
         """
         \(checkVote)
-        \(checkHolder)
+        \(hasReserved)
+        \(isRenewable)
+        if not isRenewable($key.lock, $key.counter) then return {$reply.refused, 0} end
         redis.call('PEXPIRE', $key.lock, $arg.ttl)
+        redis.call('PEXPIRE', $key.reservation($key.lock), $arg.ttl)
         return $renewed
         """)
 
@@ -238,14 +245,6 @@ package enum LockScripts {
         if $vote.isOfStore and $hasForgotten then return {$reply.mayNotVote, 0} end
         local floor, high, maximum
         \(readVote)
-        """)
-
-    /// Lua: ends the script unless the owner holds the lock, and its counter is not above the token.
-    static let checkHolder: LuaFragment = LuaFragment(
-        names: names(with: Extend.self) + keysOfLock,
-        """
-        if redis.pcall('GET', $key.lock) ~= $arg.owner then return {$reply.refused, 0} end
-        if tonumber(redis.call('GET', $key.counter) or 0) > tonumber($arg.token) then return {$reply.refused, 0} end
         """)
 
     /// Lua: renews the first lock. It writes the owner again, because the disk may lack a hand-over. A node without

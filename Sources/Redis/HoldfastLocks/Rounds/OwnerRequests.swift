@@ -54,11 +54,26 @@ final class OwnerRequests: Sendable {
 
     /// - Parameter doubtful: The nodes where a reader's grant may have arrived late; see ``LockScripts/extendShared``.
     func extend(_ token: FencingToken, doubtful: NodeSet) -> RoundRequest {
-        var arguments = renewal(of: token)
-        if isShared {
-            arguments.append(doubtful.isEmpty ? "" : " \(doubtful.map(String.init).joined(separator: " ")) ")
-        }
+        let arguments = renewal(of: token, doubtful: doubtful)
         return call(isShared ? LockScripts.extendShared : LockScripts.extend, allKeys, arguments, needsVote: true)
+    }
+
+    /// See ``LockScripts/raise``.
+    func raise(_ token: FencingToken, to level: FencingToken, doubtful: NodeSet) -> RoundRequest {
+        repair(with: LockScripts.raise, token, level, doubtful)
+    }
+
+    /// See ``LockScripts/restore``.
+    func restore(_ token: FencingToken, at level: FencingToken, doubtful: NodeSet) -> RoundRequest {
+        repair(with: LockScripts.restore, token, level, doubtful)
+    }
+
+    private func repair(
+        with script: RedisScript, _ token: FencingToken, _ level: FencingToken, _ doubtful: NodeSet
+    ) -> RoundRequest {
+        var arguments = renewal(of: token, doubtful: doubtful)
+        arguments.append(level.rawValue)
+        return call(isShared ? LockScripts.repairShared : script, allKeys, arguments, needsVote: true)
     }
 
     /// Renews one lock at the nodes that hold it, and restores it nowhere.
@@ -106,7 +121,7 @@ final class OwnerRequests: Sendable {
         return call(LockScripts.withdraw, ownerKeys, arguments, needsVote: false)
     }
 
-    private func renewal(of token: FencingToken) -> RedisArguments {
+    private func renewal(of token: FencingToken, doubtful: NodeSet = []) -> RedisArguments {
         var arguments = RedisArguments()
         for parameter in LockScripts.Extend.allCases {
             switch parameter {
@@ -114,6 +129,9 @@ final class OwnerRequests: Sendable {
             case .token: arguments.append(token.rawValue)
             case .ttl: arguments.append(request.ttl.milliseconds)
             }
+        }
+        if isShared {
+            arguments.append(doubtful.isEmpty ? "" : " \(doubtful.map(String.init).joined(separator: " ")) ")
         }
         return arguments
     }

@@ -18,6 +18,10 @@ enum NodeField: String, CaseIterable {
     case server
     /// On a store: the primary that it had replaced, and its evictions, when it was admitted.
     case promoted, evicted
+    /// On a retired node: the cluster that it has left, and what its clients should do.
+    case retired, advice
+    /// On a retired node: the run id that voted until then.
+    case lastVoter = "last_voter"
 }
 
 /// The fields of a store's ``LockChoice``, ``LockKeys/choice``.
@@ -31,8 +35,8 @@ enum ChoiceField: String, CaseIterable {
     /// While the store waits for such leases: the server that waits, its evictions so far, and its time in ms when the
     /// wait began.
     case term, evicted, since
-    /// The name of the move that is under way.
-    case move
+    /// The name of the move that is under way, and ``nodes`` before it began.
+    case move, former
 
     var argument: RedisArgument { RedisArgument(rawValue) }
 }
@@ -40,8 +44,9 @@ enum ChoiceField: String, CaseIterable {
 /// What ``ChoiceField/nodes`` says in place of a cluster's id.
 enum ChoiceWord: String, CaseIterable { case store, moving }
 
-/// The fields of the hash that says who has reserved a lock's next token; see ``LockScripts/reserve``.
-enum ReservationField: String, CaseIterable { case owner, token, run }
+/// The fields of the hash that says which holder has raised a lock's counter to `token`. With `run` it has reserved
+/// that for a hand-over; see ``LockScripts/reserve``. Otherwise `held` is its own token; see ``LockScripts/raise``.
+enum ReservationField: String, CaseIterable { case owner, token, run, held }
 
 /// The fields of a name's version, and of a node's epoch; see ``LockScripts/versions``.
 enum VersionField: String, CaseIterable { case stamp, by, since, floor }

@@ -14,6 +14,10 @@ enum LockReply: Int64, Sendable, CaseIterable {
     case notItsTurn = -4
     /// A waiter is refused, and its ticket keeps others from another of its names that is free.
     case blocksOthers = -5
+    /// The node's counter or floor, which is the value, is above the number with which the holder restores its lease.
+    case ahead = -6
+    /// An operator has revoked the lease.
+    case revoked = -7
 }
 
 /// The first word of an answer of ``LockScripts/admitStore`` or ``LockScripts/chooseNodes``.
