@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import HoldfastConnection
 import HoldfastLocks
 import HoldfastRedis
@@ -130,18 +129,12 @@ struct ClusterAdmit: AsyncParsableCommand {
     /// Asks on a terminal; elsewhere --yes must say it.
     private func confirm(_ index: Int, _ node: RedisConfiguration) throws {
         if yes || floorChoice == .fromOtherNodes { return }
-        guard isatty(STDIN_FILENO) == 1 else {
-            throw CommandFailure("this needs a confirmation: run it on a terminal, or give --yes", code: .usage)
-        }
         let number = floor.map { "\($0)" } ?? "the microseconds since 2020"
-        try Output.error.write(
+        try Confirmation.require(
             """
             \(NodeName.of(index)) (\(node.address)) will vote and issue tokens above \(number).
             If a larger token was ever issued, tokens will be issued a second time, and a resource may accept a write
-            from a holder whose lease ended long ago. Continue? Type yes:\u{20}
+            from a holder whose lease ended long ago.
             """)
-        guard try Interruption.reading({ readLine() })?.trimmingCharacters(in: .whitespaces) == "yes" else {
-            throw CommandFailure("not confirmed; nothing was changed")
-        }
     }
 }

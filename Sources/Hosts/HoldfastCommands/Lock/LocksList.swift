@@ -138,5 +138,6 @@ extension LocksList.Report.Lock {
 }
 
 extension HeldLock {
-    var shownOwner: String { label ?? String(owner.prefix(8)) }
+    /// The mark of a revocation ends with a colon.
+    var shownOwner: String { label ?? String(owner.split(separator: ":").last?.prefix(8) ?? "") }
 }

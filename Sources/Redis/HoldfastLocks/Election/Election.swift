@@ -48,7 +48,7 @@ public struct Election: Sendable {
             let lease = try await locks.take(request, wait: wait)
             announce()
             do {
-                return try await locks.hold(lease, atMost: nil) { lease in
+                return try await locks.holdObserved(lease, atMost: nil) { lease in
                     try await body(Leadership(candidate: candidate, lease: lease))
                 }
             } catch LockError.lost(_, let term, _) where term == lease.token && campaignAgain && !Task.isCancelled {
@@ -95,6 +95,7 @@ public struct Election: Sendable {
         guard let held = holders.locks.first(where: \.isHeld) else {
             return holders.locks.isEmpty ? Sighting() : nil
         }
+        if held.isRevoked { return Sighting(remaining: held.remaining) }
         guard let term = held.token else { return nil }
         return Sighting(leader: Leader(candidate: held.label ?? held.owner, term: term), remaining: held.remaining)
     }

@@ -1,0 +1,81 @@
+import HoldfastCluster
+import HoldfastRedis
+import HoldfastRuntime
+import LockFaults
+import TestWorld
+import Testing
+
+@testable import HoldfastLocks
+
+@Suite(.serialized, .timeLimit(.minutes(1))) struct RevocationTests {
+    // The name is a constant and valid.
+    private let name = try! LockName("hung")
+
+    @Test(arguments: [LockMode.exclusive, .shared], [1, 3])
+    func theHolderLosesItsLeaseBeforeTheNextOneGetsTheLock(_ mode: LockMode, _ nodes: Int) async throws {
+        try await withLockCluster(nodes: nodes) { _, locks in
+            let lease = try await locks.take(LockRequest(name, mode: mode, ttl: .seconds(2)), wait: .none)
+            // It hangs, and so does not release the lock when it loses it.
+            async let renewing: Void = LeaseRenewer(locks, lease, holdAtMost: nil).run()
+            try await eventually { lease.renewals > 0 }
+            let revoked = try await locks.revoke(name)
+            #expect(revoked.map(\.label) == [locks.configuration.label] && revoked.allSatisfy(\.isRevoked))
+            if mode == .exclusive { #expect(revoked.first?.token == lease.token) }
+            let next = try await locks.acquire(name, wait: .forever)
+            #expect(locks.runtime.now >= lease.validUntil && next.token > lease.token)
+            await renewing
+            #expect(lease.lossReason == "an operator has revoked it")
+        }
+    }
+
+    /// The holder keeps one node that the operator does not reach, and would repair the one that lacks its lease.
+    @Test func aNodeWithoutTheLeaseDoesNotTakeItAgain() async throws {
+        try await withFailureStage(nodes: 3, configure: { $0.asks = .all }) { stage in
+            let lease = try await stage.locks.acquire(stage.name, ttl: .seconds(50))
+            try await stage.settle()
+            try await stage.witness.expire(stage.name, at: [2])
+            stage.link(0).cut()
+            try await eventually { stage.locks.votingNodes == 2 }
+            #expect(try await stage.locks.revoke(stage.name).count == 1)
+            stage.link(0).heal()
+            try await eventually { stage.locks.votingNodes == 3 }
+            stage.runtime.jump(.seconds(20))
+            await LeaseRenewer(stage.locks, lease, holdAtMost: nil).run()
+            #expect(!lease.isValid && lease.renewals == 0)
+        }
+    }
+
+    @Test func onlyTheNamedOwnerIsRevokedAndARepetitionDoesNoHarm() async throws {
+        try await withLockCluster(nodes: 3) { _, locks in
+            #expect(try await locks.revoke(name).isEmpty)
+            try await locks.withSharedLock(name, ttl: .seconds(3)) { [name] kept in
+                let hung = try await locks.acquireShared(name, ttl: .seconds(50))
+                #expect(try await locks.revoke(name, owner: "another").isEmpty)
+                let revoked = try await locks.revoke(name, owner: hung.owner)
+                #expect(try await locks.revoke(name, owner: hung.owner).map(\.owner) == revoked.map(\.owner))
+                #expect(revoked.count == 1 && revoked[0].owner.hasSuffix(hung.owner))
+                let before = kept.renewals
+                try await eventually { kept.renewals > before + 1 }
+            }
+        }
+    }
+
+    @Test func withoutAQuorumItSaysSo() async throws {
+        try await withLockCluster(nodes: 3) { cluster, locks in
+            _ = try await locks.acquire(name)
+            for node in cluster.nodes.prefix(2) { await node.kill() }
+            let error = await #expect(throws: LockError.self) { try await locks.revoke(name) }
+            guard case .unavailable = error else { return unexpected(error) }
+        }
+    }
+
+    @Test func aRevokedLeaderIsNoLeader() async throws {
+        try await withLockCluster(nodes: 3) { _, locks in
+            let election = Election(name, on: locks)
+            _ = try await locks.acquire(name, ttl: .seconds(50))
+            #expect(await election.leader() != nil)
+            _ = try await locks.revoke(name)
+            #expect(await election.leader() == nil)
+        }
+    }
+}
