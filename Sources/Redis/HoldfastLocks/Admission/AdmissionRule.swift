@@ -96,7 +96,12 @@ enum AdmissionRule {
     static func judge(_ node: Node, cluster: ClusterDescriptor, otherHighs: [Int64]) -> Verdict {
         let record = node.record
         if let descriptor = record.descriptor {
-            if descriptor.id != cluster.id { return .foreign("it belongs to the lock cluster \(descriptor.id)") }
+            if let retirement = record.retirement { return .foreign(retirement.advice) }
+            if descriptor.id != cluster.id {
+                return .foreign(
+                    "it belongs to the lock cluster \(descriptor.id): if the locks were moved, restart with the new "
+                        + "HOLDFAST_NODES")
+            }
             if descriptor != cluster { return .foreign("it was initialised for \(descriptor.nodes) nodes") }
             if !node.isAtItsPlace {
                 return .foreign("it is node \(record.index ?? -1) of the cluster, but listed as node \(node.index)")

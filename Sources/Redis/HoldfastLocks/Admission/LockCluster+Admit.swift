@@ -80,6 +80,7 @@ private struct OperatorAdmitter: Sendable {
         if Task.isCancelled { throw .cancelled }
         let nodes = try await readNodes()
         guard var node = nodes.first(where: { $0.index == index }) else { return .changed }
+        if let retirement = node.record.retirement { throw refused(retirement.advice) }
         if let twin = nodes.first(where: { $0.runID == node.runID && $0.index != index }) {
             throw refused("it is the same server as node \(twin.index): every node must be a server of its own")
         }

@@ -22,14 +22,8 @@ extension LockCluster {
         guard maximumTTL >= .milliseconds(10), maximumTTL <= .seconds(86_400) else {
             throw .invalid("a maximum TTL of \(maximumTTL) is not between 10 ms and a day")
         }
-        // Nobody waits for a lock here, so slow nodes get more time than in a round.
-        let patient = configuration.nodes.map { node in
-            var patient = node
-            patient.connectTimeout = max(node.connectTimeout, .seconds(10))
-            patient.commandTimeout = max(node.commandTimeout, .seconds(10))
-            return patient
-        }
-        let clients = NodeClients(patient, scripts: LockScripts.all, transport: transport, runtime: runtime)
+        let clients = NodeClients(
+            configuration.nodes.map(\.patient), scripts: LockScripts.all, transport: transport, runtime: runtime)
         let outcome: Result<ClusterDescriptor, LockError>
         do throws(LockError) {
             let initializer = Initializer(
@@ -43,19 +37,28 @@ extension LockCluster {
     }
 }
 
-private struct Initializer {
+extension RedisConfiguration {
+    /// For a task in which nobody waits for a lock, so that a slow node gets more time than in a round.
+    var patient: RedisConfiguration {
+        var patient = self
+        patient.connectTimeout = max(connectTimeout, .seconds(10))
+        patient.commandTimeout = max(commandTimeout, .seconds(10))
+        return patient
+    }
+}
+
+struct Initializer {
     let clients: [RedisClient]
     let keys: LockKeys
     let runtime: any Runtime
 
-    func run(_ maximumTTL: Duration) async throws(LockError) -> ClusterDescriptor {
+    /// Reads the servers, and refuses those that cannot be lock nodes.
+    func examine() async throws(LockError) -> [NodeSighting] {
         let infos = try await each { client throws(RedisError) in try await client.ready() }
         for (client, info) in zip(clients, infos) where !info.keepsTogether(keys.prefix) {
             throw .invalid("\(client.server) belongs to a Redis Cluster: use servers with cluster mode disabled")
         }
-        let records = try await each { client throws(RedisError) in
-            NodeRecord(try await client.send(NodeRecord.query(keys))) ?? NodeRecord()
-        }
+        let nodes = try await each { client throws(RedisError) in try await NodeSighting(of: client, keys) }
         guard Set(infos.map(\.runID)).count == clients.count else {
             throw .invalid("a server is listed twice, under two names: every node must be a server of its own")
         }
@@ -65,6 +68,15 @@ private struct Initializer {
                 throw .invalid("\(client.server) is a replica: every node must be an independent server")
             }
             if let hazard = await client.evictionHazard() { throw .invalid("\(client.server): \(hazard)") }
+        }
+        return nodes
+    }
+
+    func run(_ maximumTTL: Duration) async throws(LockError) -> ClusterDescriptor {
+        let nodes = try await examine()
+        let records = nodes.map(\.record)
+        for (client, record) in zip(clients, records) {
+            if let retirement = record.retirement { throw .invalid("\(client.server): \(retirement.advice)") }
         }
         let known = Set(records.compactMap(\.descriptor))
         guard known.count <= 1 else {
@@ -84,31 +96,31 @@ private struct Initializer {
         }
         let used = records.indices.filter { records[$0].admitted != nil }
         if used.count == clients.count { return cluster }
-        guard used.isEmpty else { return try await finish(cluster, infos, records) }
-        for (index, client) in clients.enumerated() { try await prepare(client, infos[index], cluster, index) }
-        for (index, client) in clients.enumerated() { try await admit(client, infos[index], cluster, index) }
+        guard used.isEmpty else { return try await finish(cluster, nodes) }
+        for (index, client) in clients.enumerated() { try await prepare(client, nodes[index].runID, cluster, index) }
+        for (index, client) in clients.enumerated() { try await admit(client, nodes[index].runID, cluster, index) }
         return cluster
     }
 
     /// Some nodes vote, and some do not. Nodes that were prepared in this incarnation are admitted at once. The others
     /// may have forgotten something, so clients admit them by the ordinary rule.
     private func finish(
-        _ cluster: ClusterDescriptor, _ infos: [ServerInfo], _ records: [NodeRecord]
+        _ cluster: ClusterDescriptor, _ nodes: [NodeSighting]
     ) async throws(LockError) -> ClusterDescriptor {
-        for (index, client) in clients.enumerated() where records[index].admitted == nil {
-            if records[index].prepared == infos[index].runID {
-                try await admit(client, infos[index], cluster, index)
+        for (index, client) in clients.enumerated() where nodes[index].record.admitted == nil {
+            if nodes[index].record.prepared == nodes[index].runID {
+                try await admit(client, nodes[index].runID, cluster, index)
             }
         }
         return cluster
     }
 
     private func prepare(
-        _ client: RedisClient, _ info: ServerInfo, _ cluster: ClusterDescriptor, _ index: Int
+        _ client: RedisClient, _ runID: String, _ cluster: ClusterDescriptor, _ index: Int
     ) async throws(LockError) {
         let arguments = LockScripts.Prepare.arguments {
             switch $0 {
-            case .run: RedisArgument(info.runID)
+            case .run: RedisArgument(runID)
             case .cluster: RedisArgument(cluster.id)
             case .nodes: RedisArgument(cluster.nodes)
             case .index: RedisArgument(index)
@@ -122,10 +134,10 @@ private struct Initializer {
     }
 
     private func admit(
-        _ client: RedisClient, _ info: ServerInfo, _ cluster: ClusterDescriptor, _ index: Int
+        _ client: RedisClient, _ runID: String, _ cluster: ClusterDescriptor, _ index: Int
     ) async throws(LockError) {
         let node = AdmissionRule.Node(
-            record: NodeRecord(), index: index, runID: info.runID, uptime: info.uptime,
+            record: NodeRecord(), index: index, runID: runID, uptime: .zero,
             syncsEveryWrite: await client.syncsEveryWrite(), ownName: await client.ownName())
         let reply = try await ask(client, LockScripts.admit, LockScripts.admitArguments(node, cluster, floor: 0))
         guard reply == 1 else {

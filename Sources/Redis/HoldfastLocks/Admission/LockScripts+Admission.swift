@@ -96,7 +96,17 @@ extension LockScripts {
         if $node.vote and ($node.blankSince or '') ~= $arg.blankSince then return 0 end
         if $node.cluster and ($node.cluster ~= $arg.cluster or $node.nodes ~= $arg.nodes $
           or $node.index ~= $arg.index) then return 0 end
-        local vote = $node.vote or $vote.format(0, 0, 0)
+        local stored = $node.vote
+        \(writeAdmission)
+        \(keepEpoch(of: "$arg.formerRun", for: "$arg.run", in: names(with: Admit.self)))
+        return 1
+        """)
+
+    /// Lua: replaces the node's record by that of a voter. `stored` is its present vote, if it has one.
+    static let writeAdmission: LuaFragment = LuaFragment(
+        needs: "stored", defines: "vote floor high maximum", names: names(with: Admit.self) + keysOfNode,
+        """
+        local vote = stored or $vote.format(0, 0, 0)
         local floor, high, maximum
         \(readVote)
         floor = math.max(floor, tonumber($arg.floor))
@@ -107,8 +117,6 @@ extension LockScripts {
             $nodeField.cluster, $arg.cluster, $nodeField.nodes, $arg.nodes, $nodeField.index, $arg.index, $
               $nodeField.maximumTTL, $arg.maximumTTL, $nodeField.durable, $arg.isDurable,
             $nodeField.server, $arg.server)
-        \(keepEpoch(of: "$arg.formerRun", for: "$arg.run", in: names(with: Admit.self)))
-        return 1
         """)
 
     /// The arguments of ``admit`` for a node that was judged.

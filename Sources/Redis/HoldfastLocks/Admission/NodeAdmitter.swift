@@ -58,6 +58,10 @@ final class NodeAdmitter: Admitter {
 
     private func checkNodes() async {
         var checked = await readNodes()
+        for one in checked {
+            if let retirement = one.facts.record.retirement { settle(one, .retired(retirement.advice)) }
+        }
+        checked.removeAll { $0.facts.record.retirement != nil }
         guard let cluster = findDescriptor(in: checked) else { return }
         for place in checked.indices where checked[place].node.isUndecided && !checked[place].facts.isAdmitted {
             checked[place].facts.syncsEveryWrite = await checked[place].node.client.syncsEveryWrite()
@@ -133,7 +137,7 @@ final class NodeAdmitter: Admitter {
     }
 
     private func settle(_ checked: CheckedNode, _ standing: LockNode.Standing) {
-        if let reason = refusal.withLock({ $0 }) {
+        if let reason = refusal.withLock({ $0 }), !standing.isRetired {
             return checked.node.settle(.waiting(reason), runID: checked.facts.runID)
         }
         if case .foreign(let reason) = standing, checked.node.current != standing {
@@ -210,7 +214,7 @@ final class NodeAdmitter: Admitter {
                 + "'holdfast cluster doctor' says what to do"
         case let other?:
             "it was initialised as node \(node.record.index ?? -1) of \(other.nodes), "
-                + "but is listed as node \(node.index) of \(nodes.count)"
+                + "but is listed as node \(node.index) of \(nodes.count): list all its cluster's nodes, in their order"
         }
     }
 }
@@ -221,13 +225,13 @@ extension LockNode {
         switch current {
         case .voting, .foreign: true
         case .unknown: connectionError != nil
-        case .waiting: false
+        case .waiting, .retired: false
         }
     }
 
     fileprivate var isUndecided: Bool {
         switch current {
-        case .unknown, .waiting: true
+        case .unknown, .waiting, .retired: true
         case .voting, .foreign: false
         }
     }

@@ -3,7 +3,8 @@ import HoldfastRedis
 /// The record that a node stores about itself; see ``LockKeys/node``.
 struct NodeRecord: Sendable {
     private static let fields: [NodeField] = [
-        .cluster, .nodes, .index, .maximumTTL, .vote, .prepared, .durable, .blankRun, .blankSince, .server,
+        .cluster, .nodes, .index, .maximumTTL, .vote, .prepared, .durable, .blankRun, .blankSince, .server, .retired,
+        .advice, .lastVoter,
     ]
 
     var descriptor: ClusterDescriptor?
@@ -27,6 +28,10 @@ struct NodeRecord: Sendable {
     /// Set on a node that has forgotten data without a restart: the run id and the uptime when that was noticed.
     var lapse: (runID: String, since: Duration)?
 
+    /// Set on a node that a ``LockMove`` has retired: the id of the cluster that it has left, what its clients should
+    /// do, and the run id that voted until then.
+    var retirement: (cluster: String, advice: String, lastVoter: String)?
+
     /// The command that reads a node's record.
     static func query(_ keys: LockKeys) -> RedisCommand {
         RedisCommand("HMGET", arguments: [keys.node] + fields.map { RedisArgument($0.rawValue) })
@@ -49,6 +54,7 @@ struct NodeRecord: Sendable {
             lapse = (runID, .seconds(since))
         }
         server = values[.server]?.text
+        retirement = values[.retired]?.text.map { ($0, values[.advice]?.text ?? "", values[.lastVoter]?.text ?? "") }
         isDamaged = descriptor == nil && values[.cluster]?.isNull == false
         guard let text = values[.vote]?.text else { return }
         guard let vote = Vote(text) else {

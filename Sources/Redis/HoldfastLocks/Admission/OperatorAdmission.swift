@@ -44,7 +44,7 @@ enum OperatorAdmission {
         in records: [(index: Int, record: NodeRecord)], listed: Int
     ) -> Result<ClusterDescriptor, Refusal> {
         var counts: [ClusterDescriptor: Int] = [:]
-        for (index, record) in records where record.index == index {
+        for (index, record) in records where record.index == index && record.retirement == nil {
             if let descriptor = record.descriptor, descriptor.nodes == listed { counts[descriptor, default: 0] += 1 }
         }
         guard let best = counts.max(by: { $0.value < $1.value }) else {

@@ -102,11 +102,13 @@ extension LockCluster {
         case .success(let lease):
             meters.acquired(lease, after: waited, at: now)
             notify(.acquired(lease, waited: waited))
-        case .failure(let error):
+            return lease
+        case .failure(let refusal):
+            let error = await explain(refusal)
             meters.refused(request.mode, error, after: waited)
             notify(.refused(names: request.names, error))
+            throw error
         }
-        return try outcome.get()
     }
 
     private func attemptAndWait(

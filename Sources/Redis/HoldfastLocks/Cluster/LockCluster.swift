@@ -148,8 +148,9 @@ public final class LockCluster: Sendable {
         storeAdmitter = admitter as? StoreAdmitter
         nodeAdmitter = admitter as? NodeAdmitter
         self.admitter = admitter
-        admission = runtime.own {
+        admission = runtime.own { [dispatcher = rounds.dispatcher] in
             await admitter.run(changes) {
+                dispatcher.repeatReleases()
                 for node in nodes { meters.node(node.index, isVoting: node.votingRunID != nil) }
             }
         }
@@ -174,7 +175,7 @@ public final class LockCluster: Sendable {
         nodes.map { node in
             switch node.current {
             case .voting: (node.client.server, true, "voting")
-            case .waiting(let reason), .foreign(let reason): (node.client.server, false, reason)
+            case .waiting(let reason), .foreign(let reason), .retired(let reason): (node.client.server, false, reason)
             case .unknown: (node.client.server, false, node.connectionError?.message ?? "being looked at")
             }
         }
@@ -188,6 +189,7 @@ public final class LockCluster: Sendable {
         await admission.end()
         await turnListener.end()
         await releases.close()
+        rounds.dispatcher.repeatReleases()
         await rounds.dispatcher.finish()
         for node in nodes { await node.client.close(grace: .milliseconds(100)) }
     }
@@ -202,7 +204,7 @@ public final class LockCluster: Sendable {
             switch node.current {
             case .voting: return .granted(FencingToken(rawValue: 0))
             case .unknown: return .noAnswer
-            case .waiting(let reason), .foreign(let reason):
+            case .waiting(let reason), .foreign(let reason), .retired(let reason):
                 return .failed(RedisError(.unexpectedReply, .answered, reason, server: node.client.server))
             }
         }

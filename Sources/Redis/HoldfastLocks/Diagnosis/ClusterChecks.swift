@@ -57,13 +57,16 @@ struct ClusterChecks {
             findings.add(
                 .warning, .quorum, "\(count) nodes, an even number",
                 why: "\(majority) of them must vote, and \(count - 1) nodes tolerate as many failures",
-                remedy: "Use an odd number of nodes. Another number needs a new cluster.")
+                remedy: "Use an odd number of nodes. 'holdfast cluster move' changes it.")
         }
     }
 
     private mutating func descriptor() {
         guard let cluster else {
-            guard facts.contains(where: { $0.record != nil }) else { return }
+            // Retired nodes have findings of their own.
+            guard facts.contains(where: { $0.record != nil }), facts.allSatisfy({ $0.record?.retirement == nil }) else {
+                return
+            }
             let claims = facts.compactMap { facts in
                 facts.record?.descriptor.map { own in
                     "node \(facts.index) is node \(facts.record?.index ?? -1) of \(own.nodes) of \(own.id)"

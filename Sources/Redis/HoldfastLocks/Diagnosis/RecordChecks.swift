@@ -51,6 +51,11 @@ struct RecordChecks {
                 remedy: "Delete it. The node is then blank, and is admitted like a node that lost its data.",
                 command: facts.shell("DEL \(key)"))
         }
+        if let retirement = facts.record?.retirement {
+            return findings.add(
+                .error, .record, "it was retired", why: "it grants no lock any more",
+                remedy: "Follow its advice: \(retirement.advice).")
+        }
         guard let record = facts.record, let cluster else { return }
         guard let own = record.descriptor else {
             return findings.add(

@@ -128,6 +128,11 @@ extension LockScripts {
             \(readVote)
             if not ($vote.isOfStore) then longest = math.max(longest, maximum) end
             redis.call('HSET', $key.node, $nodeField.vote, $vote.withoutVoter)
+            -- A client that lists the store as a plain lock node would admit it again at once.
+            redis.call('HDEL', $key.node, $nodeField.durable)
+        end
+        if $choice.nodes ~= $choiceWord.moving then
+            redis.call('HSET', $key.choice, $choiceField.former, $choice.nodes or '')
         end
         redis.call('HSET', $key.choice, $choiceField.nodes, $choiceWord.moving, $choiceField.move, $arg.move, $
           $choiceField.longest, longest)
@@ -149,6 +154,9 @@ extension LockScripts {
         local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.nodes))
         if $arg.choice ~= $choiceWord.store and $node.nodes == '1' and $node.cluster ~= $arg.choice then $
           redis.call('DEL', $key.node) end
+        if $arg.choice == $choiceWord.store and redis.call('HEXISTS', $key.node, $nodeField.retired) == 1 then
+            redis.call('DEL', $key.node)
+        end
         redis.call('DEL', $key.choice)
         redis.call('HSET', $key.choice, $choiceField.nodes, $arg.choice, $choiceField.servers, $arg.servers, $
           $choiceField.longest, $arg.longest)
