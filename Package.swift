@@ -280,12 +280,18 @@ add(
                 .embedInCode("Dashboard/Assets/dashboard.svg"),
             ]),
         module(
+            "HoldfastDoctor",
+            [
+                "HoldfastAgents", "HoldfastConnection", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal",
+            ]),
+        module(
             "HoldfastCommands",
             [
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastBridge", "HoldfastChaos", "HoldfastCluster",
                 "HoldfastConnection", "HoldfastCrashTesting", "HoldfastDocuments", "HoldfastEncryption",
                 "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMCP", "HoldfastMeasurement", "HoldfastRaces",
+                "HoldfastDoctor", "HoldfastMCP", "HoldfastMeasurement", "HoldfastRaces",
                 "HoldfastMetrics", "HoldfastPostgres", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
                 "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal", "HoldfastTraces",
                 "HoldfastValues", arguments, log, metrics, nioCore, nioPosix, tracing,
@@ -660,7 +666,7 @@ add(
 // take minutes at the end of the build, while the other processors are idle.
 let unoptimised: Set<String> = [
     "HoldfastAgentFiles", "HoldfastChaos", "HoldfastCluster", "HoldfastCommands",
-    "HoldfastCrashTesting", "HoldfastMCP", "HoldfastRaces",
+    "HoldfastCrashTesting", "HoldfastDoctor", "HoldfastMCP", "HoldfastRaces",
 ]
 for target in package.targets where unoptimised.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"], .when(configuration: .release)))

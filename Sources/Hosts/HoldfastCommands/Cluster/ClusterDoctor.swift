@@ -1,6 +1,7 @@
 import ArgumentParser
 import HoldfastAgents
 import HoldfastConnection
+import HoldfastDoctor
 import HoldfastLocks
 import HoldfastMeasurement
 import HoldfastRedis
@@ -22,13 +23,17 @@ struct ClusterDoctor: AsyncParsableCommand {
             also finds outboxes whose relay is missing or behind, and an archive that is away, is behind the store or \
             ahead of it, or has a backlog.
 
-            Exit status: 0 no problems, 1 warnings or errors (with --fail-on error: only errors), 69 fewer than a \
-            majority of the nodes answer, or the store or its archive does not.
+            It says whether another lock node may go down now: enough nodes must vote, and each lease must be on more \
+            than a quorum of them. Use --wait between the steps of a rolling restart.
+
+            Exit status: 0 no problems, 1 warnings or errors (with --fail-on error: only errors) or the wait was in \
+            vain, 69 fewer than a majority of the nodes answer, or the store or its archive does not.
 
             Examples:
               holdfast cluster doctor
               holdfast cluster doctor --nodes redis://a,redis://b,redis://c --all
               holdfast cluster doctor --store 'redis+sentinel://a,b,c/main?replicas=1'
+              holdfast cluster doctor --wait 3m && ssh node-b reboot
               holdfast cluster doctor --json --fail-on error
             """)
 
@@ -40,6 +45,12 @@ struct ClusterDoctor: AsyncParsableCommand {
     @Flag(help: "Also show the checks that passed.")
     var all = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Wait up to this long until another lock node may go down, and fail otherwise. While it waits, the command "
+                + "admits restarted nodes, as every client does.", valueName: "time"))
+    var wait: SpanArgument?
+
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
 
@@ -48,8 +59,15 @@ struct ClusterDoctor: AsyncParsableCommand {
         let transport: NIOTransport = try connection.transport(to: (nodes ?? []) + (store.map { [$0] } ?? []))
         var ofNodes: Diagnosis?
         var ofStore: StoreDiagnosis?
+        var maintenance: MaintenanceCheck?
         if let nodes {
-            ofNodes = try await LockCluster.diagnose(LockClusterConfiguration(nodes: nodes), transport: transport)
+            let configuration = LockClusterConfiguration(nodes: nodes)
+            if let wait { try output.remark("Waiting up to \(wait.duration.brief) until another node may go down.") }
+            maintenance = try await MaintenanceCheck.run(
+                configuration, wait: wait?.duration ?? .zero, transport: transport, runtime: LiveRuntime())
+            ofNodes = try await LockCluster.diagnose(configuration, transport: transport)
+        } else if wait != nil {
+            throw CommandFailure("--wait is about lock nodes: name them with --nodes", code: .usage)
         }
         if let store { ofStore = await StoreDiagnosis.examine(store, transport: transport) }
         var gap: String?
@@ -62,7 +80,7 @@ struct ClusterDoctor: AsyncParsableCommand {
         var advice: [String] = []
         if let store { advice = await ofStore?.examineLocks(of: store, nodes: ofNodes, transport: transport) ?? [] }
         try show(
-            ofNodes, ofStore, advice: advice, archive: archive?.failure == nil ? archive : nil,
+            ofNodes, ofStore, maintenance, advice: advice, archive: archive?.failure == nil ? archive : nil,
             suffix: connection.repeated(hasSecrets: (nodes ?? []).contains { $0.password != nil }))
         if let gap { try Output.error.line("Not all jobs were checked: \(gap.visible)") }
         if let ofNodes, ofNodes.reachable < ofNodes.majority {
@@ -75,6 +93,9 @@ struct ClusterDoctor: AsyncParsableCommand {
             throw CommandFailure("the store does not answer: \(failure)", code: .unavailable)
         }
         if let failure = archive?.failure, failure.isPassing { throw failure }
+        if wait != nil, let obstacle = maintenance?.obstacle {
+            throw CommandFailure("no node may go down: \(obstacle)")
+        }
         let problems: [StoreDiagnosis.Problem] = ofStore?.problems ?? []
         let errors: Int = (ofNodes?.count(.error) ?? 0) + problems.count(where: \.isError)
         let warnings: Int = (ofNodes?.count(.warning) ?? 0) + problems.count { !$0.isError }
@@ -84,16 +105,21 @@ struct ClusterDoctor: AsyncParsableCommand {
     }
 
     private func show(
-        _ nodes: Diagnosis?, _ store: StoreDiagnosis?, advice: [String], archive: ArchiveStatus?, suffix: String
+        _ nodes: Diagnosis?, _ store: StoreDiagnosis?, _ maintenance: MaintenanceCheck?, advice: [String],
+        archive: ArchiveStatus?, suffix: String
     ) throws {
         if output.json {
-            if let nodes { return try Output.standard.json(DiagnosisReport(nodes, store: store, suffix: suffix)) }
+            if let nodes {
+                return try Output.standard.json(
+                    DiagnosisReport(nodes, store: store, maintenance: maintenance, suffix: suffix))
+            }
             return try Output.standard.json(
-                store.map { StoreReport(severity: $0.severity, store: $0, locks: advice.joined(separator: " ")) })
+                store.map { StoreReport($0, locks: advice.joined(separator: " ")) })
         }
         let palette: Palette = Palette(for: .standard)
         let parts: [[String]?] = [
             output.quiet || BuildMode.isOptimised ? nil : [BuildMode.unoptimisedNote],
+            output.quiet ? nil : maintenance.map { [$0.sentence] },
             nodes.map { DiagnosisText($0, suffix: suffix, showsAll: all, isBrief: output.quiet).lines(palette) },
             output.quiet ? nil : store?.summary(palette), output.quiet ? nil : advice,
             output.quiet ? nil : archive?.lines.map(\.visible), store?.problemLines(palette),
@@ -101,6 +127,12 @@ struct ClusterDoctor: AsyncParsableCommand {
         for line in parts.compactMap(\.self).filter({ !$0.isEmpty }).joined(separator: [""]) {
             try Output.standard.line(line)
         }
+    }
+}
+
+extension MaintenanceCheck {
+    fileprivate var sentence: String {
+        obstacle.map { "No node may go down now, because \($0.visible)." } ?? "Another node may go down now."
     }
 }
 

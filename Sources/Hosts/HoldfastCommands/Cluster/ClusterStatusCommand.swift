@@ -1,5 +1,6 @@
 import ArgumentParser
 import HoldfastCluster
+import HoldfastDoctor
 import HoldfastRedis
 import HoldfastRuntime
 

@@ -1,4 +1,5 @@
 import HoldfastChaos
+import HoldfastDoctor
 import HoldfastLocks
 import HoldfastRedis
 

@@ -1,22 +1,23 @@
-import HoldfastLocks
+package import HoldfastLocks
 import HoldfastRuntime
+package import HoldfastTerminal
 
 /// A diagnosis as people read it: a table of the nodes, and what there is to say.
-struct DiagnosisText {
+package struct DiagnosisText {
     let diagnosis: Diagnosis
     let suffix: String
     let showsAll: Bool
     /// Without the table and the last line.
     let isBrief: Bool
 
-    init(_ diagnosis: Diagnosis, suffix: String, showsAll: Bool, isBrief: Bool) {
+    package init(_ diagnosis: Diagnosis, suffix: String, showsAll: Bool, isBrief: Bool) {
         self.diagnosis = diagnosis
         self.suffix = suffix
         self.showsAll = showsAll
         self.isBrief = isBrief
     }
 
-    func lines(_ palette: Palette) -> [String] {
+    package func lines(_ palette: Palette) -> [String] {
         var lines = isBrief ? [] : table(palette)
         let shown = diagnosis.findings.filter { showsAll || $0.severity > .ok }
             .sorted { ($1.severity, $0.node ?? -1) < ($0.severity, $1.node ?? -1) }
@@ -73,7 +74,7 @@ struct DiagnosisText {
 
 extension Diagnosis {
     /// The finding, with its node or the cluster in front.
-    func sentence(_ finding: Finding) -> String {
+    package func sentence(_ finding: Finding) -> String {
         let place: String = finding.node.map { "\(NodeName.of($0)) (\(nodes[$0].server))" } ?? "the cluster"
         return "\(place): \(NodeName.told(finding.what))"
     }

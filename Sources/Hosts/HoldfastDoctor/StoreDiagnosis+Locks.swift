@@ -1,11 +1,12 @@
-import HoldfastLocks
-import HoldfastRedis
+package import HoldfastLocks
+package import HoldfastRedis
+import HoldfastTerminal
 
 extension StoreDiagnosis {
     /// Compares the lock nodes that the store works with to those that were given.
     /// - Parameter nodes: Nil if none were given.
     /// - Returns: What the locks of a store without lock nodes promise, and what the next rung would add.
-    mutating func examineLocks(
+    package mutating func examineLocks(
         of store: RedisConfiguration, nodes: Diagnosis?, transport: any ByteTransport
     ) async -> [String] {
         guard failure == nil else { return [] }

@@ -1,11 +1,12 @@
 import HoldfastAgents
 import HoldfastConnection
-import HoldfastRedis
+package import HoldfastRedis
 import HoldfastRuntime
+import HoldfastTerminal
 
 extension StoreDiagnosis {
     /// Adds the outboxes whose rows do not reach the store.
-    mutating func examineOutboxes(in store: RedisConfiguration, transport: any ByteTransport) async {
+    package mutating func examineOutboxes(in store: RedisConfiguration, transport: any ByteTransport) async {
         guard failure == nil else { return }
         let client: RedisClient = Self.reader(of: store, transport: transport)
         let now: WallTime = client.runtime.wallTime

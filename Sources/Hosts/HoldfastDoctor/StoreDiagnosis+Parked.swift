@@ -1,12 +1,13 @@
 import HoldfastAgents
 import HoldfastConnection
 import HoldfastProcess
-import HoldfastRedis
+package import HoldfastRedis
 import HoldfastRuntime
+import HoldfastTerminal
 
 extension StoreDiagnosis {
     /// Adds the runs that are parked.
-    mutating func examineParkedRuns(in store: RedisConfiguration, transport: any ByteTransport) async {
+    package mutating func examineParkedRuns(in store: RedisConfiguration, transport: any ByteTransport) async {
         guard failure == nil else { return }
         let client = Self.reader(of: store, transport: transport)
         for group in (try? await AgentRuns(client, keys: .configured()).parked()) ?? [] {

@@ -1,11 +1,12 @@
 import HoldfastAgents
 import HoldfastConnection
-import HoldfastRedis
+package import HoldfastRedis
 import HoldfastRuntime
+import HoldfastTerminal
 
 extension StoreDiagnosis {
     /// Adds the workers and the partitions in which a switch or a cap does not hold.
-    mutating func examineControls(in store: RedisConfiguration, transport: any ByteTransport) async {
+    package mutating func examineControls(in store: RedisConfiguration, transport: any ByteTransport) async {
         guard failure == nil else { return }
         let client: RedisClient = Self.reader(of: store, transport: transport)
         for gap in (try? await AgentRuns(client, keys: .configured()).effects.gaps()) ?? [] {

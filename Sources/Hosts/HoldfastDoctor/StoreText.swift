@@ -1,9 +1,10 @@
-import HoldfastRedis
+package import HoldfastRedis
+package import HoldfastTerminal
 
 /// The diagnosis of a store as people read it.
 extension StoreDiagnosis {
     /// A table of the servers, and what the set-up promises.
-    func summary(_ palette: Palette) -> [String] {
+    package func summary(_ palette: Palette) -> [String] {
         var table: Table = Table(["STORE", "SERVER", "STATE"])
         for shard in [self] + (shards ?? []) { shard.addServers(to: &table) }
         for sentinel in sentinels {
@@ -24,7 +25,7 @@ extension StoreDiagnosis {
         }
     }
 
-    func problemLines(_ palette: Palette) -> [String] {
+    package func problemLines(_ palette: Palette) -> [String] {
         problems.flatMap { problem in
             let severity: String = problem.isError ? Style.red("error", palette) : Style.yellow("warning", palette)
             let subject: String = shards?.isEmpty == false ? "store" : "store (\(server.visible))"

@@ -1,7 +1,8 @@
 import HoldfastConnection
 import HoldfastJobs
-import HoldfastRedis
+package import HoldfastRedis
 import HoldfastRuntime
+import HoldfastTerminal
 
 extension StoreDiagnosis {
     private static let searchTime: Duration = .seconds(10)
@@ -9,7 +10,7 @@ extension StoreDiagnosis {
 
     /// Adds the jobs of a cluster that say `queued`, and are in no queue.
     /// - Returns: Why not all jobs were looked at; nil if they were, or if the store is no cluster.
-    mutating func examineJobs(in store: RedisConfiguration, transport: any ByteTransport) async -> String? {
+    package mutating func examineJobs(in store: RedisConfiguration, transport: any ByteTransport) async -> String? {
         guard store.partition != nil, failure == nil || shards?.contains(where: { $0.failure == nil }) == true else {
             return nil
         }

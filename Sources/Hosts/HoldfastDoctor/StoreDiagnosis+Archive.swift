@@ -1,8 +1,9 @@
-import HoldfastAgents
+package import HoldfastAgents
 import HoldfastConnection
 import HoldfastJobs
-import HoldfastRedis
+package import HoldfastRedis
 import HoldfastRuntime
+import HoldfastTerminal
 
 extension StoreDiagnosis {
     /// Workers look for due runs every few seconds.
@@ -10,7 +11,9 @@ extension StoreDiagnosis {
 
     /// Adds what keeps runs from reaching the archive, or from coming back.
     /// - Returns: nil if the store has no archive.
-    mutating func examineArchive(of store: RedisConfiguration, transport: any ByteTransport) async -> ArchiveStatus? {
+    package mutating func examineArchive(of store: RedisConfiguration, transport: any ByteTransport) async
+        -> ArchiveStatus?
+    {
         guard failure == nil else { return nil }
         let client: RedisClient = Self.reader(of: store, transport: transport)
         let status: ArchiveStatus? = try? await AgentRuns(client, keys: .configured()).archiveStatus()

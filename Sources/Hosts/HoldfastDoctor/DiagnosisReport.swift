@@ -1,10 +1,10 @@
-import HoldfastLocks
+package import HoldfastLocks
 import HoldfastMeasurement
-import HoldfastRedis
+package import HoldfastRedis
 import HoldfastRuntime
 
 /// A diagnosis as `--json` prints it.
-struct DiagnosisReport: Encodable {
+package struct DiagnosisReport: Encodable {
     struct Node: Encodable {
         var index: Int
         var name: String
@@ -37,6 +37,11 @@ struct DiagnosisReport: Encodable {
         var nodes: Int
         var maximumTTLSeconds: Double
     }
+    struct Maintenance: Encodable {
+        var mayStopNode: Bool
+        var obstacle: String?
+        var leasesAtRisk: [String]
+    }
 
     var severity: Diagnosis.Severity
     var cluster: Cluster?
@@ -45,11 +50,17 @@ struct DiagnosisReport: Encodable {
     var voting: Int
     var nodes: [Node]
     var findings: [Finding]
+    var maintenance: Maintenance?
     var store: StoreDiagnosis?
     var optimised: Bool = BuildMode.isOptimised
 
-    init(_ diagnosis: Diagnosis, store: StoreDiagnosis? = nil, suffix: String) {
+    package init(
+        _ diagnosis: Diagnosis, store: StoreDiagnosis? = nil, maintenance: MaintenanceCheck? = nil, suffix: String
+    ) {
         self.store = store
+        self.maintenance = maintenance.map {
+            Maintenance(mayStopNode: $0.mayStopNode, obstacle: $0.obstacle, leasesAtRisk: $0.leasesAtRisk.map(\.text))
+        }
         severity = max(diagnosis.severity, store?.severity ?? .ok)
         cluster = diagnosis.cluster.map {
             Cluster(id: $0.id, nodes: $0.nodes, maximumTTLSeconds: $0.maximumTTL.seconds)
@@ -77,12 +88,18 @@ struct DiagnosisReport: Encodable {
 }
 
 /// The output of `--json` if there is a store but no lock nodes.
-struct StoreReport: Encodable {
+package struct StoreReport: Encodable {
     var severity: Diagnosis.Severity
     var store: StoreDiagnosis
     /// The promises of its locks, and those that the next rung would add.
     var locks: String
     var optimised: Bool = BuildMode.isOptimised
+
+    package init(_ store: StoreDiagnosis, locks: String) {
+        severity = store.severity
+        self.store = store
+        self.locks = locks
+    }
 }
 
 extension StoreDiagnosis {
