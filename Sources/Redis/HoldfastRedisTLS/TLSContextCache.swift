@@ -32,12 +32,14 @@ final class TLSContextCache: Sendable {
 
     private func read() throws(RedisError) -> Files {
         var files = Files()
+        let known = last.withLock { $0?.files }
         if case .authorities(let path) = settings.trust {
-            files.authorities = try TLSFile(path, as: "certificates of authorities")
+            files.authorities = try TLSFile(path, as: "certificates of authorities", known: known?.authorities)
         }
         if let identity = settings.identity {
-            files.certificate = try TLSFile(identity.certificateFile, as: "the client's certificate")
-            files.key = try TLSFile(identity.keyFile, as: "the client's key")
+            files.certificate = try TLSFile(
+                identity.certificateFile, as: "the client's certificate", known: known?.certificate)
+            files.key = try TLSFile(identity.keyFile, as: "the client's key", known: known?.key)
         }
         return files
     }

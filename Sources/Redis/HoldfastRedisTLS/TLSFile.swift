@@ -10,11 +10,14 @@ struct TLSFile: Sendable, Equatable {
     private let purpose: String
     private var bytes: [UInt8] = []
 
-    init(_ path: String, as purpose: String) throws(RedisError) {
+    /// - Parameter known: The last content. It stays if the file is gone, because programs delete temporary keys.
+    init(_ path: String, as purpose: String, known: TLSFile?) throws(RedisError) {
         self.path = path
         self.purpose = purpose
         guard let data = FileManager.default.contents(atPath: path) else {
-            throw refusal("it cannot be opened, or is no regular file")
+            guard let known else { throw refusal("it cannot be opened, or is no regular file") }
+            bytes = known.bytes
+            return
         }
         bytes = (try? String(given: data)).map { Array($0.utf8) } ?? Array(data)
         guard !bytes.isEmpty else { throw refusal("it is empty") }
