@@ -140,8 +140,8 @@ import Testing
         // Every kind of fault has a scenario.
         #expect(Set(scenarios.flatMap(\.faults).map(\.kind)) == Set(FaultSpec.Kind.allCases))
         #expect(Set(scenarios.flatMap(\.faults).flatMap(\.restarts)) == Set(FaultSpec.Restart.allCases))
-        // Only an application comes to that point.
-        let points = scenarios.flatMap(\.faults).flatMap(\.points).compactMap(\.self) + [Points.inside]
+        // Only an application comes to these two points.
+        let points = scenarios.flatMap(\.faults).flatMap(\.points).compactMap(\.self) + [Points.inside, Points.aimed]
         #expect(Set(points) == Set(Points.all))
         // Redis 7.0 hides that one, so scripts/failovers.sh hunts it on a later version.
         #expect(Set(scenarios.flatMap(\.mutants) + [.barrierWriteOff]) == Set(Mutant.allCases))

@@ -12,6 +12,8 @@ public struct FunctionCoverage: Sendable, Hashable, Codable {
     public var places: Int
     /// The places at which no kill was aimed.
     public var placesNotKilled: [String]
+    /// Whether this is a step that must not be repeated.
+    public var isUnprotected: Bool
 
     package static let heads: [String] = ["function", "executions", "killed", "paused", "repeated", "places killed"]
 
@@ -21,10 +23,10 @@ public struct FunctionCoverage: Sendable, Hashable, Codable {
         return [function, "\(executions)", "\(killed)", "\(paused)", "\(repeated)", "\(placesKilled) of \(places)"]
     }
 
-    /// What the run has not shown of this function; nil if it was interrupted and repeated.
+    /// What the run has not shown of this function; nil if it was interrupted, and repeated if it may be.
     package var gap: String? {
         if killed + paused == 0 { return "\(function), which no fault has interrupted" }
-        return repeated == 0 ? "the repetition of \(function), which did not happen" : nil
+        return repeated == 0 && !isUnprotected ? "the repetition of \(function), which did not happen" : nil
     }
 }
 
@@ -38,7 +40,8 @@ extension WorkLog {
                 function: function, executions: own.count, killed: own.count(where: \.wasKilled),
                 paused: own.count { $0.interruptions.contains { !$0.isKill } },
                 repeated: own.count { !$0.interruptions.isEmpty && !repetitions(of: $0).isEmpty }, places: known.count,
-                placesNotKilled: known.subtracting(killedPlaces).map(\.name).sorted())
+                placesNotKilled: known.subtracting(killedPlaces).map(\.name).sorted(),
+                isUnprotected: own.allSatisfy { !$0.isJob && $0.caveat != nil })
         }
     }
 }

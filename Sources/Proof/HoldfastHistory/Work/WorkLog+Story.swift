@@ -1,10 +1,12 @@
 extension WorkLog {
     private static let mostStories: Int = 3
 
-    /// The ids of the interrupted jobs and steps, in the order of their beginnings.
-    package var interrupted: [String] {
+    /// The ids of the interrupted jobs and steps. Those at which a fault was aimed come first.
+    private var interrupted: [String] {
         var seen: Set<String> = []
-        return executions.filter { !$0.interruptions.isEmpty }.map(\.id).filter { seen.insert($0).inserted }
+        let hit = executions.filter { !$0.interruptions.isEmpty }
+        let aimed = hit.filter { $0.interruptions.contains { $0.place != nil } }
+        return (aimed + hit).map(\.id).filter { seen.insert($0).inserted }
     }
 
     /// The interrupted jobs and steps whose id or argument is among the words of a complaint. A word that most of

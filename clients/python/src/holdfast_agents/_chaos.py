@@ -115,6 +115,8 @@ class Section:
         return int(float(share) * known[self._name][1])
 
     def before_call(self, caller: FrameType) -> None:
+        if probe is not None and caller.f_globals is vars(probe):
+            return
         is_in_package = self._package and caller.f_globals.get("__name__", "").partition(".")[0] == self._package
         file = caller.f_code.co_filename
         # Libraries generate code without a file, such as the constructors of named tuples.
