@@ -1,4 +1,5 @@
 import HoldfastRuntime
+import HoldfastValues
 
 /// Renews and releases locks whose holder is not in this process, such as the client of a gateway.
 ///
@@ -19,12 +20,13 @@ package struct DetachedLeases: Sendable {
         try? await cluster.awaitStore(for: name.text, ttl: ttl, wait: .none, isDurable: false)
         let validity = Validity(start: cluster.runtime.now, ttl: ttl)
         let requests = OwnerRequests(LockRequest(name, ttl: ttl), owner: owner, keys: cluster.keys)
-        let round = Round(RenewalMachine(cluster.quorum), cluster.rounds)
-        guard await round.run(requests.keep(token), to: cluster.quorum.all, timeout: timeout) == .renewed else {
-            return nil
-        }
-        let deadline = cluster.runtime.now.advanced(by: min(cluster.configuration.nodeTimeout, ttl / 10))
-        await cluster.repair(requests, token: token, doubtful: [], holding: round.look(\.holding), until: deadline)
+        let patience = min(cluster.configuration.nodeTimeout, ttl / 10)
+        let lacking = await Round(KeepMachine(cluster.quorum), cluster.rounds)
+            .run(requests.keep(token), to: cluster.quorum.all, hedgeAfter: patience, timeout: timeout)
+        guard let lacking else { return nil }
+        await cluster.repair(
+            requests, token: token, doubtful: [], holding: cluster.quorum.all.subtracting(lacking),
+            until: cluster.runtime.now.advanced(by: patience))
         let left = validity.remaining(at: cluster.runtime.now)
         return left > .zero ? left : nil
     }
@@ -36,4 +38,34 @@ package struct DetachedLeases: Sendable {
         return await Round(ReleaseMachine(cluster.quorum, asked: cluster.nodes.count), cluster.rounds)
             .run(requests.release, to: cluster.quorum.all, timeout: timeout)
     }
+}
+
+/// A renewal that also waits for the slower nodes, until its hedge delay is over, because nobody reads their answers
+/// later. The verdict has the nodes that lack the lease, and is nil if no majority has renewed it.
+private struct KeepMachine: RoundMachine {
+    private var renewal: RenewalMachine
+    private var missing: Int
+    private var lacking: NodeSet = []
+    private var isRenewed: Bool = false
+
+    init(_ quorum: Quorum) {
+        renewal = RenewalMachine(quorum)
+        missing = quorum.nodes
+    }
+
+    var mayHedge: Bool { true }
+
+    mutating func receive(_ reply: NodeReply, phase: Int, from node: Int) -> RoundAction<NodeSet?> {
+        missing -= 1
+        if case .answer(.refused, _) = reply { lacking.insert(node) }
+        if case .done(let verdict) = renewal.receive(reply, phase: phase, from: node) {
+            guard verdict == .renewed else { return .done(nil) }
+            isRenewed = true
+        }
+        return missing == 0 ? expire() : .wait
+    }
+
+    mutating func hedge() -> RoundAction<NodeSet?> { isRenewed ? expire() : .wait }
+
+    mutating func expire() -> RoundAction<NodeSet?> { .done(isRenewed ? lacking : nil) }
 }
