@@ -43,6 +43,14 @@ import Testing
         #expect(coverage.map(\.gap) == ["mail, which no fault has interrupted", nil])
     }
 
+    @Test func aCountInAComplaintNamesNoJob() throws {
+        let history = try history([
+            serving, ("w1", "working", ["a", "mail", "job", "id=2"]), ("w1", "working", ["b", "mail", "job", "id=26"]),
+            kill, ("chaos", "checked", ["check", 1, ["mail 26 was sent 2 times"]]),
+        ])
+        #expect(ApplicationCheck.judge(history).first?.violations.first?.work == ["b"])
+    }
+
     @Test func aKillBetweenTwoJobsGivesNoVerdict() throws {
         let job: [Note] = [("w1", "working", ["a", "pay", "job", ""]), ("w1", "worked", ["a"])]
         #expect(try kills([serving] + job + [kill])?.verdict == .unknown)

@@ -124,6 +124,9 @@ class Trace:
         self._is_after_effect = False
         lines: list[str] = []
         while caller is not None and _package(caller) not in _CALLERS:
+            if caller.f_code.co_name == "<module>":
+                # A module is imported only once, so no later execution comes to this place.
+                return
             if self._is_own(caller):
                 lines.append(_line(caller))
             caller = caller.f_back

@@ -25,7 +25,6 @@ extension Injector {
         // Only now: what it began before its end must not look as if it had been begun after.
         note(entry, .kill, victim.name, "SIGKILL" + (place.map { " at \($0)" } ?? ""))
         if status == .signalled(Signal.kill.rawValue) { confirm(entry, "its parent was told that SIGKILL ended it") }
-        tools.aimer?.orders.abandonClaims(of: victim.name)
         heal(entry)
     }
 

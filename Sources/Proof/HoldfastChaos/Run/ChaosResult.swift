@@ -61,6 +61,12 @@ public struct ChaosResult: Sendable, Hashable, Codable {
         let functions = log.coverage
         coverage = functions
         var gaps = functions.compactMap(\.gap)
+        for row in functions where row.killed > 0 && !row.placesNotKilled.isEmpty {
+            let rest = row.placesNotKilled.count - 1
+            gaps.append(
+                "a kill at \(row.placesNotKilled[0])\(rest > 0 ? " and \(rest) more of its function's places" : ""). "
+                    + "Aimed kills go on for the budget's 'coverage'")
+        }
         if !log.hasProbes, scenario.faults.contains(where: { $0.kind == .kill && $0.target == .worker }) {
             gaps.append(
                 "whether the kills have interrupted any work. Chaos sees that in Holdfast's workers, and in those of "

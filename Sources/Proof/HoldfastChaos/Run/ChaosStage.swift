@@ -39,7 +39,9 @@ final class ChaosStage: Sendable {
 
     func play() async throws -> ChaosRun.Outcome {
         try await driver.prepare()
-        let fleet = Fleet(size: scenario.topology.workers, runtime: runtime, mayEnd: mayEnd, command: workerCommand)
+        let fleet = Fleet(
+            size: scenario.topology.workers, runtime: runtime, mayEnd: mayEnd,
+            afterEnd: { [tools] in tools.aimer?.orders.abandonClaims(of: $0) }, command: workerCommand)
         let injector = Injector(
             FaultPlan(scenario, seed: options.seed), of: scenario, seed: options.seed, fleet: fleet, ground: ground,
             tools: tools, strangers: strangers, orders: ChaosOrders(directory: "\(directory)/orders"), history: history,

@@ -27,18 +27,22 @@ final class Fleet: Sendable {
     private let state = Mutex(State())
     private let guardian: GroupGuard = GroupGuard()
     private let mayEnd: @Sendable () -> Bool
+    private let afterEnd: @Sendable (_ name: String) -> Void
     private let size: Int
     private let runtime: any Runtime
     private let command: @Sendable (_ name: String, _ number: Int, _ place: Int) -> Command
 
     /// - Parameters:
     ///   - mayEnd: Whether a worker that has ended by itself is replaced, as a supervisor would do.
+    ///   - afterEnd: Told of each worker that has ended, for whatever reason, when its processes are gone.
     ///   - command: What to run as the worker of a name and a number, both different for each, at a place.
     init(
         size: Int, runtime: any Runtime, mayEnd: @escaping @Sendable () -> Bool = { false },
+        afterEnd: @escaping @Sendable (_ name: String) -> Void = { _ in },
         command: @escaping @Sendable (_ name: String, _ number: Int, _ place: Int) -> Command
     ) {
         self.mayEnd = mayEnd
+        self.afterEnd = afterEnd
         self.size = size
         self.runtime = runtime
         self.command = command
@@ -84,6 +88,7 @@ final class Fleet: Sendable {
                 await guardian.release(process)
                 process.releaseGroup()
             }
+            afterEnd(name)
             if done { return }
             // A worker that ends by itself, or crashes, again and again, would only be hidden by replacing it.
             if status != .signalled(Signal.kill.rawValue), !state.withLock({ $0.restarted.contains(name) }) {

@@ -10,12 +10,12 @@ extension WorkLog {
     }
 
     /// The interrupted jobs and steps whose id or argument is among the words of a complaint. A word that most of
-    /// them have, such as a price, names none.
+    /// them have, such as a price, names none. Nor does a single digit, because complaints count with them.
     func interrupted(namedBy words: Set<Substring>) -> [String] {
         var owners: [Substring: Set<String>] = [:]
         for execution in executions {
             for word in ApplicationCheck.possibleIDs(in: execution.arguments) + [execution.id[...]]
-            where !word.isEmpty && words.contains(word) {
+            where words.contains(word) && (word.count > 1 || word.first?.isNumber == false) {
                 owners[word, default: []].insert(execution.id)
             }
         }

@@ -185,3 +185,17 @@ def test_the_link_to_the_store_suffers_faults(chaos, fault):
     result = chaos("right", [{"fault": fault, "on": "store", "at": ["1s"], "for": "3s"}])
     [tally] = result["faults"]
     assert (tally["title"], tally["confirmed"]) == (f"{fault} store", 1)
+
+
+def test_the_tasks_of_a_celery_worker_that_dies_by_itself_are_handed_on(chaos, tmp_path):
+    subprocess.run([Path(__file__).parents[4] / "scripts/venv.sh", "celery"], check=True)
+    deadly = """
+def deadly(order):
+    if store.set("fatal", order, nx=True):
+        os.killpg(0, 9)
+    store.sadd("done", order)
+"""
+    (tmp_path / "shop.py").write_text(SHOP.replace("\ndef right(", deadly + "\ndef right("))
+    check = "python -c \"from shop import store; assert store.sismember('done', store.get('fatal'))\""
+    result = chaos("deadly", [KILL], "celery", worker=WORKERS["celery"], check=check)
+    assert result["rows"][DATA]["verdict"] == "valid", result["rows"]
