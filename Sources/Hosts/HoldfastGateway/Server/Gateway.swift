@@ -98,7 +98,8 @@ public struct Gateway: Sendable {
         }
         return GatewayServices(
             store: store, keys: keys, locks: locks,
-            leases: locks.map(DetachedLeases.init), transport: transport, tokens: configuration.tokens, limits: limits,
+            leases: locks.map { DetachedLeases($0) }, transport: transport, tokens: configuration.tokens,
+            limits: limits,
             streams: OpenStreams(limit: limits.streams, runtime: runtime), feed: RunFeed(store, keys: keys),
             rate: RequestRate(perSecond: limits.requestsPerSecond, burst: limits.burst, runtime: runtime),
             mcp: MCPWebServer(version: "1", locks: locks, store: store, keys: keys, jobs: jobGuard, runtime: runtime),

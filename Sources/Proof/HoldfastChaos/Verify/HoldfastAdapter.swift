@@ -168,7 +168,9 @@ public actor HoldfastAdapter {
         }
         let ttl: Duration = .milliseconds(try needed(request.ttl, "ttl_ms"))
         let asked: Instant = runtime.now
-        guard let left = await DetachedLeases(locks).renew(lease.name, owner: lease.owner, token: lease.token, ttl: ttl)
+        // The commands of a repair depend on timing, and the search needs the same ones in each scene.
+        let leases = DetachedLeases(locks, repairs: false)
+        guard let left = await leases.renew(lease.name, owner: lease.owner, token: lease.token, ttl: ttl)
         else { throw AdapterReply.Failure(.lost, "no majority of the nodes has extended the lease") }
         // The process may have been paused since `left` was measured.
         let until: Instant = min(runtime.now.advanced(by: left), asked.advanced(by: ttl))

@@ -6,10 +6,13 @@ import HoldfastValues
 /// It keeps no leases. A lock that nobody renews ends with its TTL.
 package struct DetachedLeases: Sendable {
     private let cluster: LockCluster
+    private let repairs: Bool
     private let timeout: Duration
 
-    package init(_ cluster: LockCluster) {
+    /// - Parameter repairs: Whether a renewal also brings the lease to the nodes that lack it.
+    package init(_ cluster: LockCluster, repairs: Bool = true) {
         self.cluster = cluster
+        self.repairs = repairs
         timeout = max(cluster.configuration.nodeTimeout, .seconds(1))
     }
 
@@ -21,7 +24,7 @@ package struct DetachedLeases: Sendable {
         let validity = Validity(start: cluster.runtime.now, ttl: ttl)
         let requests = OwnerRequests(LockRequest(name, ttl: ttl), owner: owner, keys: cluster.keys)
         let patience = min(cluster.configuration.nodeTimeout, ttl / 10)
-        let lacking = await Round(KeepMachine(cluster.quorum), cluster.rounds)
+        let lacking = await Round(KeepMachine(cluster.quorum, findsLacking: repairs), cluster.rounds)
             .run(requests.keep(token), to: cluster.quorum.all, hedgeAfter: patience, timeout: timeout)
         guard let lacking else { return nil }
         await cluster.repair(
@@ -43,12 +46,15 @@ package struct DetachedLeases: Sendable {
 /// A renewal that also waits for the slower nodes, until its hedge delay is over, because nobody reads their answers
 /// later. The verdict has the nodes that lack the lease, and is nil if no majority has renewed it.
 private struct KeepMachine: RoundMachine {
+    private let findsLacking: Bool
     private var renewal: RenewalMachine
     private var missing: Int
     private var lacking: NodeSet = []
     private var isRenewed: Bool = false
 
-    init(_ quorum: Quorum) {
+    /// - Parameter findsLacking: If false, it ends with the majority, and names no node.
+    init(_ quorum: Quorum, findsLacking: Bool) {
+        self.findsLacking = findsLacking
         renewal = RenewalMachine(quorum)
         missing = quorum.nodes
     }
@@ -60,6 +66,7 @@ private struct KeepMachine: RoundMachine {
         if case .answer(.refused, _) = reply { lacking.insert(node) }
         if case .done(let verdict) = renewal.receive(reply, phase: phase, from: node) {
             guard verdict == .renewed else { return .done(nil) }
+            guard findsLacking else { return .done([]) }
             isRenewed = true
         }
         return missing == 0 ? expire() : .wait
