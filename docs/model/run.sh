@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks the model of the lock protocol in every variant, and prints what came out.
 #
-#   docs/model/run.sh              all variants: about 17 minutes, up to 2 GB of memory
+#   docs/model/run.sh              all variants: about 20 minutes, up to 2 GB of memory
 #   docs/model/run.sh --short      those that together need less than a minute
 #   docs/model/run.sh --show NAME  the shortest counterexample of one variant, step by step
 #
