@@ -27,7 +27,7 @@ extension Injector {
     /// - Returns: False if no worker came to a place.
     func strike(_ planned: FaultPlan.Entry, _ aim: Aim, isExtra: Bool = false) async -> Bool {
         guard let aimer = tools.aimer else { return false }
-        for _ in 0..<3 {
+        for _ in 0..<10 {
             guard let (order, stop) = await aimer.stopWorker(aim, isOpenOnly: isExtra) else { break }
             guard let (victim, process) = await seize(stop) else { continue }
             defer { free([victim.name]) }
@@ -60,11 +60,16 @@ extension Injector {
     }
 
     /// Occupies and stops the whole worker of a process that has stopped itself.
-    /// - Returns: Nil if another fault has killed or resumed the process meanwhile.
+    /// - Returns: Nil if another fault has the worker, or has killed or resumed the process meanwhile.
     private func seize(_ stop: WorkLog.Stop) async -> (Fleet.Member, ProcessIdentity)? {
         guard await isStopped(stop.pid), let process = ProcessIdentity(pid: stop.pid) else { return nil }
         while !occupy([stop.worker]) {
             guard process.isStopped, (try? await runtime.sleep(for: .milliseconds(20))) != nil else { return nil }
+            // The other fault may wait for its own point for seconds, and no record would tell of this stop meanwhile.
+            if state.withLock({ $0.struck.contains(stop.worker) && !$0.paused.values.contains(stop.worker) }) {
+                process.signal(.resume)
+                return nil
+            }
         }
         if process.isStopped, let victim = fleet.members.first(where: { $0.name == stop.worker }), victim.signal(.stop)
         {

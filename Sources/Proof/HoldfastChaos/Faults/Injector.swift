@@ -9,6 +9,8 @@ final class Injector: Sendable {
         var tallies: [String: FaultTally]
         /// Workers and nodes with a fault under way.
         var struck: Set<String> = []
+        /// The targets of the pauses that have begun and not ended, by the numbers of their faults.
+        var paused: [Int: String] = [:]
         var latest = ""
         var isDone: Bool = false
         /// Whether a step of maintenance has failed, after which an operator takes no further one.
@@ -121,6 +123,7 @@ final class Injector: Sendable {
         state.withLock { state in
             state.tallies[entry.title]?.injected += 1
             state.latest = "\(target): \(detail)"
+            if kind == .pause { state.paused[entry.number] = target }
         }
         history.note(
             .nemesis, HistoryFunction.fault,
@@ -134,6 +137,7 @@ final class Injector: Sendable {
     }
 
     func heal(_ entry: FaultPlan.Entry) {
+        state.withLock { $0.paused[entry.number] = nil }
         history.note(.nemesis, HistoryFunction.heal, [.number(Int64(entry.number))])
     }
 
