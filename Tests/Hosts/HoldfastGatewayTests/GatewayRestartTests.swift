@@ -16,37 +16,22 @@ import Testing
     /// What the clients have seen, and where they wait while there is no gateway.
     private actor Scene {
         private var starts = 0
-        private var waiting: [CheckedContinuation<Void, Never>] = []
         private var seen: [String: [String]] = [:]
-        private var watchers: [(count: Int, CheckedContinuation<Void, Never>)] = []
 
-        func gatewayStarted() {
-            starts += 1
-            for client in waiting { client.resume() }
-            waiting = []
-        }
+        func gatewayStarted() { starts += 1 }
 
         /// Waits for a gateway that has started after the one that the client has lost.
-        func gateway(after lost: Int) async -> Int {
-            if starts <= lost { await withCheckedContinuation { waiting.append($0) } }
+        func gateway(after lost: Int) async throws -> Int {
+            while starts <= lost { try await Task.sleep(for: .milliseconds(1)) }
             return starts
         }
 
-        func saw(_ text: String, _ client: String) {
-            seen[client, default: []].append(text)
-            watchers.removeAll { count, watcher in
-                guard haveAllSeen(count) else { return false }
-                watcher.resume()
-                return true
-            }
-        }
-
-        private func haveAllSeen(_ count: Int) -> Bool { seen.values.allSatisfy { $0.count >= count } }
+        func saw(_ text: String, _ client: String) { seen[client, default: []].append(text) }
 
         func join(_ client: String) { seen[client] = [] }
 
-        func allHaveSeen(_ count: Int) async {
-            if !haveAllSeen(count) { await withCheckedContinuation { watchers.append((count, $0)) } }
+        func allHaveSeen(_ count: Int) async throws {
+            while seen.values.contains(where: { $0.count < count }) { try await Task.sleep(for: .milliseconds(1)) }
         }
 
         func entries(of client: String) -> [String] { seen[client] ?? [] }
@@ -129,7 +114,7 @@ import Testing
                         let last = Mutex((number: 0, isEnd: false))
                         var start = 0
                         while !last.withLock({ $0.isEnd }) {
-                            start = await scene.gateway(after: start)
+                            start = try await scene.gateway(after: start)
                             // The end of a gateway is an error or an early end.
                             try? await follow(client, last.withLock { $0.number }) { entry in
                                 last.withLock { $0 = (entry.number, entry.isLast) }
@@ -144,9 +129,10 @@ import Testing
             var written = 1
             for signal in [Signal.kill, .terminate, .kill] {
                 // The clients read while the gateway ends, and more is written than they have seen.
-                async let reading: Void = scene.allHaveSeen(written + 5)
+                let count = written + 5
+                async let reading: Void = scene.allHaveSeen(count)
                 for number in 0..<30 { try await runs.say("\(number)", to: "r") }
-                await reading
+                try await reading
                 gateway.signal(signal)
                 for number in 30..<60 { try await runs.say("\(number)", to: "r") }
                 written += 60

@@ -36,33 +36,41 @@ struct WebChannel: ServerChildChannel, HTTPChannelHandler {
     /// A connection without a request ends after this time.
     private static let idleTimeout = TimeAmount.seconds(75)
 
+    /// The runtime of Swift 6.3 can crash if two threads instantiate NIO's generic handlers for the first time at once.
+    /// That happens when clients reconnect to a restarted gateway, so the event loops take turns.
+    private static let setupLock = Mutex(())
+
     func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
         channel.eventLoop.makeCompletedFuture {
-            let admitted = Admitted()
-            let upgrader = NIOTypedWebSocketServerUpgrader<Spoken>(
-                maxFrameSize: limits.bodyBytes,
-                // Only requests that were admitted get here, see UpgradeCheck.
-                shouldUpgrade: { channel, _ in channel.eventLoop.makeSucceededFuture([:]) },
-                upgradePipelineHandler: { channel, _ in
-                    channel.eventLoop.makeCompletedFuture { try speakWebSocket(channel, admitted) }
-                })
-            var configuration = NIOUpgradableHTTPServerPipelineConfiguration<Spoken>(
-                upgradeConfiguration: .init(upgraders: [upgrader]) { channel in
-                    channel.eventLoop.makeCompletedFuture { try speakHTTP(channel, logger) }
-                })
-            configuration.enablePipelining = false
-            configuration.enableErrorHandling = false
-            configuration.enableResponseHeaderValidation = false
-            configuration.decoderConfiguration.maxHeaderFieldSize = limits.headerBytes
-            configuration.decoderConfiguration.maxHeaderListSize = limits.headerBytes
-            configuration.decoderConfiguration.maxHeaderFieldCount = 200
-            let pipeline = channel.pipeline.syncOperations
-            let spoken = try pipeline.configureUpgradableHTTPServerPipeline(configuration: configuration)
-            let upgrades = try pipeline.handler(type: NIOTypedHTTPServerUpgradeHandler<Spoken>.self)
-            try pipeline.addHandler(UpgradeCheck(admit, admitted), position: .before(upgrades))
-            try pipeline.addHandler(FirstRequestHandler(timeout: Self.idleTimeout), name: FirstRequestHandler.name)
-            return Value(channel: channel, spoken: spoken)
+            try Self.setupLock.withLock { _ in try addHandlers(to: channel, logger) }
         }
+    }
+
+    private func addHandlers(to channel: any Channel, _ logger: Logger) throws -> Value {
+        let admitted = Admitted()
+        let upgrader = NIOTypedWebSocketServerUpgrader<Spoken>(
+            maxFrameSize: limits.bodyBytes,
+            // Only requests that were admitted get here, see UpgradeCheck.
+            shouldUpgrade: { channel, _ in channel.eventLoop.makeSucceededFuture([:]) },
+            upgradePipelineHandler: { channel, _ in
+                channel.eventLoop.makeCompletedFuture { try speakWebSocket(channel, admitted) }
+            })
+        var configuration = NIOUpgradableHTTPServerPipelineConfiguration<Spoken>(
+            upgradeConfiguration: .init(upgraders: [upgrader]) { channel in
+                channel.eventLoop.makeCompletedFuture { try speakHTTP(channel, logger) }
+            })
+        configuration.enablePipelining = false
+        configuration.enableErrorHandling = false
+        configuration.enableResponseHeaderValidation = false
+        configuration.decoderConfiguration.maxHeaderFieldSize = limits.headerBytes
+        configuration.decoderConfiguration.maxHeaderListSize = limits.headerBytes
+        configuration.decoderConfiguration.maxHeaderFieldCount = 200
+        let pipeline = channel.pipeline.syncOperations
+        let spoken = try pipeline.configureUpgradableHTTPServerPipeline(configuration: configuration)
+        let upgrades = try pipeline.handler(type: NIOTypedHTTPServerUpgradeHandler<Spoken>.self)
+        try pipeline.addHandler(UpgradeCheck(admit, admitted), position: .before(upgrades))
+        try pipeline.addHandler(FirstRequestHandler(timeout: Self.idleTimeout), name: FirstRequestHandler.name)
+        return Value(channel: channel, spoken: spoken)
     }
 
     private func speakHTTP(_ channel: any Channel, _ logger: Logger) throws -> Spoken {
