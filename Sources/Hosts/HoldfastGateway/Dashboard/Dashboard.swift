@@ -63,7 +63,9 @@ struct Dashboard: Sendable {
                     let filter = try await services.narrowed(RunFilter(), for: call.caller)
                 {
                     page.questions = try await services.runs.approvals(matching: filter, limit: 0).count
-                    if call.caller.reach.isEverything {
+                    if let unfinished = page.unfinished {
+                        page.questions += unfinished
+                    } else if call.caller.reach.isEverything {
                         page.questions += try await services.runs.effects.unfinishedCounts().values.reduce(0, +)
                     }
                 }

@@ -30,6 +30,8 @@ struct Page: Sendable {
     var refresh = 0
     /// The open questions and the runs with unfinished work, which the dashboard counts for every page.
     var questions = 0
+    /// The runs with unfinished work, if the page itself has counted them.
+    var unfinished: Int?
     /// The reader of the page.
     var caller: Caller = .anyone
     /// One clause for each shard of the store whose data the page lacks.

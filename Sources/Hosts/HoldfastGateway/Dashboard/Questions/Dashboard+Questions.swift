@@ -48,7 +48,7 @@ extension Dashboard {
             ? "\(page.count.of("call")) \(page.count == 1 ? "waits" : "wait") for your decision"
             : query.isEmpty ? calm : "No question matches"
         let runs: PageQuery = PageQuery(query.values.filter { ["q", "agent"].contains($0.key) })
-        return Page(
+        var result = Page(
             .questions, unfinished > 0 ? .bad : page.count + parkedCount > 0 ? .wait : .good, headline, refresh: 2,
             """
             <p class="lead">When an agent may not go on without you, its question appears here.
@@ -61,6 +61,8 @@ extension Dashboard {
             \(try await unfinishedRuns(count: unfinished, call.caller))
             \(try await parkedGroups(parked, call.caller))
             """)
+        if isOverview { result.unfinished = unfinished }
+        return result
     }
 
     @Sendable private func question(_ call: Call) async throws -> Page {
