@@ -1,16 +1,12 @@
 import HoldfastAgents
-import HoldfastConnection
-package import HoldfastRedis
+import HoldfastRedis
 import HoldfastRuntime
 import HoldfastTerminal
 
 extension StoreDiagnosis {
     /// Adds the outboxes whose rows do not reach the store.
-    package mutating func examineOutboxes(in store: RedisConfiguration, transport: any ByteTransport) async {
-        guard failure == nil else { return }
-        let client: RedisClient = Self.reader(of: store, transport: transport)
-        let now: WallTime = client.runtime.wallTime
-        for outbox in (try? await AgentRuns(client, keys: .configured()).outboxes(at: now)) ?? [] {
+    mutating func examineOutboxes(of runs: AgentRuns, at now: WallTime) async throws {
+        for outbox in try await runs.outboxes(at: now) {
             let name: String = "the outbox \(outbox.name.visible)"
             if !outbox.hasRelay(at: now) {
                 add(
@@ -27,6 +23,5 @@ extension StoreDiagnosis {
                     "SELECT * FROM holdfast.outbox WHERE error IS NOT NULL; then delete them, or set error to NULL")
             }
         }
-        await client.close(grace: .zero)
     }
 }

@@ -272,6 +272,13 @@ def test_an_operator_answers_the_questions_of_one_cause_at_once(client, name, wa
         handles[2].result(PATIENCE)
 
 
+def test_the_doctor_says_that_it_could_not_read_the_unfinished_work(client, name, monkeypatch):
+    monkeypatch.setenv("RQ_KEY_PREFIX", name)
+    assert "Not all runs" not in command("doctor").stderr
+    store("SET", f"{name}:hf:unfinished:counts", "no hash")
+    assert "Not all runs were checked" in command("doctor").stderr
+
+
 def test_the_list_has_ids_and_titles_and_a_refusal_is_no_failure(client, name):
     def order(run, customer: str = "", cents: int = 0):
         if cents:

@@ -70,12 +70,9 @@ struct ClusterDoctor: AsyncParsableCommand {
             throw CommandFailure("--wait is about lock nodes: name them with --nodes", code: .usage)
         }
         if let store { ofStore = await StoreDiagnosis.examine(store, transport: transport) }
-        var gap: String?
-        if let store { gap = await ofStore?.examineJobs(in: store, transport: transport) }
-        if let store { await ofStore?.examineParkedRuns(in: store, transport: transport) }
-        if let store { await ofStore?.examineUnfinishedWork(in: store, transport: transport) }
-        if let store { await ofStore?.examineOutboxes(in: store, transport: transport) }
-        if let store { await ofStore?.examineControls(in: store, transport: transport) }
+        var gaps: (jobs: String?, runs: String?) = (nil, nil)
+        if let store { gaps.jobs = await ofStore?.examineJobs(in: store, transport: transport) }
+        if let store { gaps.runs = await ofStore?.examineRuns(in: store, transport: transport) }
         var archive: ArchiveStatus?
         if let store { archive = await ofStore?.examineArchive(of: store, transport: transport) }
         var advice: [String] = []
@@ -83,7 +80,8 @@ struct ClusterDoctor: AsyncParsableCommand {
         try show(
             ofNodes, ofStore, maintenance, advice: advice, archive: archive?.failure == nil ? archive : nil,
             suffix: connection.repeated(hasSecrets: (nodes ?? []).contains { $0.password != nil }))
-        if let gap { try Output.error.line("Not all jobs were checked: \(gap.visible)") }
+        if let gap = gaps.jobs { try Output.error.line("Not all jobs were checked: \(gap.visible)") }
+        if let gap = gaps.runs { try Output.error.line("Not all runs were checked: \(gap.visible)") }
         if let ofNodes, ofNodes.reachable < ofNodes.majority {
             throw CommandFailure(
                 "\(ofNodes.reachable) of \(ofNodes.nodes.count) lock nodes answer; "
