@@ -203,8 +203,23 @@ struct QuestionOption: ParsableArguments {
             let group = open.groups.first { $0.contains { $0.approval.id == id } } ?? []
             _ = try await runs.answer(id, asked: asked, decision)
             let others = group.map(\.approval).filter { $0.id != id }
-            for other in others { _ = try await runs.answer(other.id, asked: other.asked, decision) }
-            return [id] + others.map(\.id)
+            var answered = [id]
+            var refusals: [String] = []
+            for other in others {
+                do throws(RunError) {
+                    _ = try await runs.answer(other.id, asked: other.asked, decision)
+                    answered.append(other.id)
+                } catch {
+                    refusals.append("\(other.id): \(error)")
+                    if error.redis != nil { break }
+                }
+            }
+            guard refusals.isEmpty else {
+                let summary = "\(answered.count) of \(group.count) questions are answered, and these are not:"
+                let advice = "'holdfast agent approvals' lists the questions that are still open"
+                throw CommandFailure(([summary] + refusals.map(\.visible) + [advice]).joined(separator: "\n"))
+            }
+            return answered
         }
     }
 
