@@ -74,3 +74,14 @@ def test_the_withdrawn_release_finishes_its_orders_and_takes_no_new_one(client, 
             one.send("dispatch")
         with worker(release(name)):
             assert (handle.result(PATIENCE), newer.result(PATIENCE)) == (True, False)
+
+
+def test_a_run_that_fits_again_and_waits_has_no_obstacle(client, name):
+    handle = start_and_roll_back(name, checking)
+    with worker(release(name)):
+        handle.send("an event that the run does not wait for")
+        eventually(lambda: handle.info().actions)
+        with worker(release(name, checking), only_unfit=True):
+            until_waiting(handle)
+    assert handle.info().obstacle is None
+    handle.cancel()

@@ -44,7 +44,7 @@ extension RunEvent {
         self = .waiting(Self.misfitPrefix + kept.joined(separator: ". "), isOutage: true)
     }
 
-    fileprivate var misfit: String? {
+    var misfit: String? {
         guard case .waiting(let reason, true) = self else { return nil }
         return String(reason.trimmingPrefix(Self.misfitPrefix))
     }

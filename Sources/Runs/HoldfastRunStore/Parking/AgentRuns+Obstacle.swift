@@ -53,17 +53,23 @@ extension AgentRuns {
 
     private func recordedObstacle(of run: String, withRetries: Bool = false) async throws(RunError) -> String? {
         var isRetrying: Bool = false
+        var hasWaitedSince = false
         for entry in try await newest(of: run, limit: Self.entriesOfAttempt).reversed() {
             let reason: String
             switch entry.event {
             case .blocked(_, let blockage): reason = blockage.reason
             case .deferred(_, .until(_, let because?), _): reason = because
             case .retrying(_, _, let because, _) where withRetries: reason = String(because.prefix { $0 != "\n" })
-            case .waiting(let reason, isOutage: true): return "it waits for \(reason)"
+            case .waiting(let reason, isOutage: true):
+                // Code that fits may have taken the run since, and have found nothing to do but to wait.
+                return hasWaitedSince && entry.event.misfit != nil ? nil : "it waits for \(reason)"
+            case .waiting:
+                hasWaitedSince = true
+                continue
             case .called:
                 isRetrying = true
                 continue
-            case .begun, .waiting, .sent, .requested, .said: continue
+            case .begun, .sent, .requested, .said: continue
             default: return nil
             }
             return (isRetrying ? "a call tries again after it had to wait: " : "a call waits: ") + reason
