@@ -18,6 +18,11 @@ final class RunLocks: Sendable {
         /// The names for which calls wait in line.
         var wanted: [CallPlace: Set<LockName>] = [:]
         var turn: (holding: Holding, timer: OwnedTask)?
+
+        /// Whether a call that wants these names would wait for these locks of its own run.
+        static func sharesNames(_ names: Set<LockName>, with holding: Holding) -> Bool {
+            !names.isDisjoint(with: holding.lease.lease.names)
+        }
     }
 
     /// A run that has not written after so many answers or positions has moved on to other work.
@@ -37,7 +42,7 @@ final class RunLocks: Sendable {
     ) async throws(LockError) -> KeptLease {
         let isInTurn = state.withLock { state in
             state.wanted[place] = names
-            return state.turn.map { !names.isDisjoint(with: $0.holding.lease.lease.names) } ?? false
+            return state.turn.map { State.sharesNames(names, with: $0.holding) } ?? false
         }
         defer { state.withLock { $0.wanted[place] = nil } }
         if isInTurn, let lease = await borrowTurn(names, for: place) { return lease }
@@ -66,9 +71,7 @@ final class RunLocks: Sendable {
             holding.turnEnd ?? (runtime.now.advanced(by: span), place.step + Self.stepsOfTurn)
         holding.turnEnd = end
         let freed: Holding? = state.withLock { [holding] state in
-            if state.wanted.values.contains(where: { !$0.isDisjoint(with: holding.lease.lease.names) }) {
-                return holding
-            }
+            if state.wanted.values.contains(where: { State.sharesNames($0, with: holding) }) { return holding }
             let timer: OwnedTask = runtime.own { [weak self, runtime] in
                 if (try? await runtime.sleep(until: end.time)) != nil { await self?.endTurn() }
             }

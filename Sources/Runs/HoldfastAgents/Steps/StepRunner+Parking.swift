@@ -71,14 +71,18 @@ extension StepRunner {
     /// A graph keeps what it has read in its state, so it would fail for the same stale read at each later message.
     /// - Returns: whether the run is executed again, to ask an operator about the conflict that it has not caught.
     mutating func escalateConflict(after end: RunEnd) async throws(RunError) -> Bool {
-        guard end.status == .failed, !end.isDecided, !isEnding, source.channel?.keepsCheckpoints == true,
-            case let steps = executor.state.stepsStoppedByEarlierRuns, !steps.isEmpty
-        else { return false }
+        guard mayEscalate(end), case let steps = executor.state.stepsStoppedByEarlierRuns, !steps.isEmpty else {
+            return false
+        }
         var entry = JournalEvent(.parked(reason: end.reason, repeating: steps))
         entry.recovery = RunRecovery()
         executor.record(entry)
         try await executor.commit()
         return true
+    }
+
+    private func mayEscalate(_ end: RunEnd) -> Bool {
+        end.status == .failed && !end.isDecided && !isEnding && source.channel?.keepsCheckpoints == true
     }
 
     /// Leaves the run to other code.

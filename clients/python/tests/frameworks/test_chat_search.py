@@ -13,6 +13,7 @@ import pytest
 from desks import OWED, REFUND, SALE, SPECIALISTS_TOOLS, Desk, calling
 from langgraph.graph import START, StateGraph
 from langgraph.types import Command, interrupt
+from mutant_programs import always_false, mutant_program
 from test_transaction_agents import FRAMEWORKS, call
 
 import holdfast_agents as hf
@@ -133,7 +134,7 @@ class Claim(TypedDict, total=False):
 
 
 def play_graph(shop, chance, name):
-    """A node looks, and a later one pays. Returns whether the payment had a conflict, and whether it should have."""
+    """A node looks, and a later one pays. Returns how the payment has ended, and how it should have."""
 
     def pay(claim):
         if looks_aside:
@@ -157,21 +158,30 @@ def play_graph(shop, chance, name):
         previous = f"node{number}"
     graph = durable(builder.compile(), name=name)
     shop.sql("DELETE FROM refunds")
+    # After a pause the graph cannot repeat its read, so a conflict would fail each later message too.
+    wanted = "paid" if "staff" not in chosen else "question" if "pause" in chosen else "conflict"
     try:
         for given in [{}] + [Command(resume=True)] * chosen.count("pause"):
             graph.invoke(given, {"configurable": {"thread_id": name}})
     except hf.Conflict:
-        return True, "staff" in chosen
-    except hf.RunWaiting as waiting:  # After a pause the read belongs to an earlier run.
-        assert "pause" in chosen and waiting.questions[0].is_for_operator
+        return "conflict", wanted
+    except hf.RunWaiting as waiting:
+        assert waiting.questions[0].is_for_operator
         hf.default_client().cancel(waiting.run)
-        return True, "staff" in chosen
+        return "question", wanted
     assert shop.refunds()[-1] == (1, 100)
-    return False, "staff" in chosen
+    return "paid", wanted
 
 
 def test_each_graph_with_interrupts_has_a_conflict_only_after_a_stale_read(open_shop, name):
     shop = open_shop("psycopg", strict=True)
     for seed in range(SEED, SEED + COUNT):
-        has_conflict, is_stale = play_graph(shop, random.Random(seed), f"{name}-{seed}")
-        assert has_conflict == is_stale, f"seed {seed}"
+        end, wanted = play_graph(shop, random.Random(seed), f"{name}-{seed}")
+        assert end == wanted, f"seed {seed}"
+
+
+def test_the_search_finds_a_graph_that_fails_for_a_read_that_it_cannot_repeat(open_shop, name, tmp_path):
+    shop = open_shop("psycopg", strict=True)
+    with mutant_program(tmp_path, always_false("mayEscalate")):
+        ends = (play_graph(shop, random.Random(seed), f"{name}-{seed}") for seed in range(1, 200))
+        assert ("conflict", "question") in ends

@@ -4,17 +4,21 @@ The other side is a folder of files, so that workers in other processes share it
 """
 
 import asyncio
+import contextlib
+import contextvars
 import os
+import subprocess
 import time
 from pathlib import Path
 
 from programs import HOUR, World
 
 import holdfast_agents as hf
+from holdfast_agents._program import find_program
 
 DECISIONS = ["refused step", "own refusal", "timeout", "time limit", "refused job"]
 FAULTS = ["bug in code", "bug in step", "outage"]
-_LEAVES = ["book", "book", "book", "look", "sleep", "job"]
+_LEAVES = ["book", "book", "book", "look", "sleep", "job", "conflict"]
 _WRAPPERS = ["finally", "handler", "wrap", "limit", "child", "plain child", "started"]
 _JOINS = ["sequence", "sequence", "gather", "group", "collect"]
 # A run without refusals undoes its steps after a bug too.
@@ -73,9 +77,35 @@ async def label() -> None:
 
 
 @hf.tool(effect="idempotent", retry=hf.Retry(total_time=30 * 24 * HOUR))
-async def notify() -> None:
-    if is_broken():
+async def notify(server: str) -> None:
+    if server == "mail" and is_broken():
         raise ConnectionRefusedError
+    if server == "chat" and not Path(os.environ["ORDERS"], "chat is back").exists():
+        raise BrokenPipeError
+
+
+def enqueue_with_limit(queue: str, id: str, *call: str) -> None:
+    """Only the command can give a job a limit."""
+    options = ["--id", id, "--limit", queue, "--limit-concurrency", "100"]
+    subprocess.run([find_program(), "enqueue", queue, *call, *options], check=True, capture_output=True)
+
+
+@hf.tool(effect="idempotent")
+def reprice(price: str) -> None:
+    """Another run changes the price."""
+
+    def change(run):
+        run.step(world().add, price, "changed", name="change", effect="idempotent", writes=price)
+
+    contextvars.Context().run(hf.run_sync, "reprice", change, id=f"reprice-{price}")
+
+
+async def read_price(price: str) -> int:
+    return len(world().rows(price))
+
+
+async def write_line(price: str, number: int) -> None:
+    world().add(price, number)
 
 
 @hf.tool(effect="idempotent")
@@ -172,7 +202,28 @@ class Interpreter:
         await label()
 
     async def _outage(self, _):
-        await notify()
+        await notify("mail")
+
+    async def _other_outage(self, _):
+        await notify("chat")
+
+    async def _deadly_neighbour(self, _):
+        queue, job = f"{self.release.name}-limited", f"pack-{self.order}"
+        await self.run.step(enqueue_with_limit, queue, job, "holdfast.sleep", "2", effect="idempotent")
+        world().add(self.order, "jobs", job, "")
+        await hf.default_client().job(job).aio.result()
+
+    async def _conflict(self, path):
+        price = f"{self.order}-{path}"
+
+        async def line(number):
+            with contextlib.suppress(hf.Conflict):
+                await self.run.step(write_line, price, number, effect="idempotent", writes=price)
+
+        await self.run.step(read_price, price, effect="pure", reads=price)
+        await self.run.step(reprice, price)
+        await asyncio.gather(*map(line, range(3)))
+        await self._book(path)
 
     async def _kills(self, _):
         await render(self.order)

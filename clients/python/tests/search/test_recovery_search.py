@@ -1,5 +1,5 @@
-"""Puts a decision, a bug, an outage, two kills or a rolled-back release at any point of generated orders, and repairs
-it. An operator takes any action that a parked run offers. `make search IN=recovery` tries 2,000 orders.
+"""Puts a decision, a bug, an outage, kills or a rolled-back release at any point of generated orders, and repairs it.
+An operator takes any action that a parked run offers. `make search IN=recovery` tries 2,000 orders.
 
 The judge knows only the promise: an order is paid and shipped, or neither. Only a decision or the operator undoes it.
 Each action changes something, no run is left, and a neighbour never stands still.
@@ -18,6 +18,7 @@ from pathlib import Path
 
 import orders
 import pytest
+from mutant_programs import always_false, in_script, mutant_program
 from orders import BORDERS, DECISIONS, FAULTS, Release, generate, nodes
 from support import PATIENCE, worker
 
@@ -31,8 +32,17 @@ COUNT = int(os.environ.get("HOLDFAST_SEEDS", "100"))
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
 HERE = Path(__file__).parent
 # The orders of one batch share their workers. Each batch has one of these groups of troubles, and so many orders.
-BATCHES = [(FAULTS, 40), (DECISIONS, 20), (["rollback"], 12), (FAULTS[:2], 20), (["kills"], 8)]
+BATCHES = [
+    (FAULTS, 40),
+    (DECISIONS, 18),
+    (["rollback"], 12),
+    (FAULTS[:2], 18),
+    (["kills"], 8),
+    (["deadly neighbour"], 4),
+]
 MOST_ACTIONS = 6
+# The leaves that book something, and can undo that.
+BOOKINGS = ("book", "conflict", "bug in code", "rollback")
 
 
 class Order:
@@ -61,20 +71,22 @@ class Order:
 
     def operate(self, has_fitting_worker=True):
         """Returns whether the operator has nothing more to do."""
-        live = self.live_runs()
+        live = self.answer_questions()
         for info in live:
-            for question in info.questions:
-                with contextlib.suppress(hf.WrongState):
-                    # The operator has cancelled a child in the middle of a call.
-                    self.client.deny(question) if question.reason == "unknown" else self.client.approve(question)
-            if (offered := self.offered(info)) and not self.faults:
+            if (offered := info.actions) and not self.faults:
                 if not has_fitting_worker and self.chance.random() < 0.5:
                     return True
                 self.act(info, offered if has_fitting_worker else offered[-1:])
         return not live or bool(self.faults)
 
-    def offered(self, info):
-        return info.actions
+    def answer_questions(self):
+        """Returns the runs that were live before."""
+        live = self.live_runs()
+        for question in (question for info in live for question in info.questions):
+            with contextlib.suppress(hf.WrongState):
+                # The operator has cancelled a child in the middle of a call.
+                self.client.deny(question) if question.reason == "unknown" else self.client.approve(question)
+        return live
 
     def act(self, info, offered):
         journal = [entry["kind"] for entry in self.client.journal(info.id)]
@@ -130,7 +142,7 @@ class Order:
             self.faults.append(f"nobody has decided that it ends: {end.reason}")
         else:
             own = [path for path, _, above in nodes(self.tree) if not BORDERS.keys() & set(above)]
-            booked = [path for path, kind, _ in nodes(self.tree) if kind in ("book", "bug in code", "rollback")]
+            booked = [path for path, kind, _ in nodes(self.tree) if kind in BOOKINGS]
             kept = [what for what in left if what == "payment" or what.split()[0] in set(own) & set(booked)]
             # The operator may cancel an order while its last step is made.
             if (kept or done["shipment"] and self.trouble != "outage") and not end.not_undone:
@@ -142,7 +154,7 @@ class Order:
         if self.trouble in DECISIONS:
             self.faults.append("it has ignored a decision")
         rows = [what for what, _ in self.rows("done")]
-        wanted = [path for path, kind, _ in nodes(self.tree) if kind in ("book", "job", "bug in code", "rollback")]
+        wanted = [path for path, kind, _ in nodes(self.tree) if kind in (*BOOKINGS, "job")]
         if wrong := {what: left[what] for what in ("payment", "shipment", *wanted) if left[what] != 1}:
             self.faults.append(f"it has completed with {wrong}")
         last = {what: number for number, what in enumerate(rows)}
@@ -165,7 +177,8 @@ class Batch:
         with self.process(find_program(), "worker", self.name, "--python", "orders", "--concurrency", "1"):
             for order in self.orders:
                 self.release.order.start(order.id, order.tree, id=order.id)
-            {"rollback": self.roll_back, "kills": self.kill_twice}.get(self.troubles[0], self.repair_in_place)()
+            scenes = {"rollback": self.roll_back, "kills": self.kill_twice, "deadly neighbour": self.restart_workers}
+            scenes.get(self.troubles[0], self.repair_in_place)()
         for order in self.orders:
             order.judge()
             for info in order.live_runs():
@@ -180,6 +193,8 @@ class Batch:
         with self.serving(self.release):
             self.until(Order.has_met_its_trouble)
             self.serve_a_neighbour()
+            if "outage" in self.troubles:
+                self.end_another_outage()
             self.repair()
             self.until(Order.operate)
 
@@ -191,8 +206,9 @@ class Batch:
         with self.serving(self.release):
             self.until(lambda order: order.operate(has_fitting_worker=False))
             with self.serving(withdrawn, only_unfit=True):
-                self.serve_a_neighbour(["rollback"])
-                self.until(lambda order: not order.live_runs())
+                self.serve_a_neighbour("rollback")
+                # A run shows its question only when code that fits has taken it.
+                self.until(lambda order: not order.answer_questions())
 
     def kill_twice(self):
         for _ in range(2):
@@ -204,9 +220,36 @@ class Batch:
             self.serve_a_neighbour()
             self.until(Order.operate)
 
-    def serve_a_neighbour(self, tree=("book",)):
+    def restart_workers(self):
+        """Each order waits for a job with a limit, beside a job that kills every worker which executes it."""
+        queue = f"{self.name}-limited"
+        handler = "crash=sh -c 'sleep 0.2; kill -9 $(cat \"$ORDERS/worker\")'"
+        options = ["--handler", handler, "--lease", "1s", "--concurrency", "10"]
+        orders.enqueue_with_limit(queue, queue, "crash")
+        with self.serving(self.release):
+            self.until(lambda order: order.rows("jobs"))
+            for _ in range(20):
+                with self.process(find_program(), "worker", queue, *options) as doomed:
+                    (orders.world().folder / "worker").write_text(str(doomed.pid))
+                    self.until(lambda order, doomed=doomed: doomed.poll() or order.has_met_its_trouble())
+                    if doomed.poll() is None:
+                        return
+
+    def end_another_outage(self):
+        neighbour = self.start_a_neighbour("other outage")
+        self.until(Order.has_met_its_trouble, [neighbour])
+        (orders.world().folder / "chat is back").touch()
+        self.until(lambda order: not order.live_runs(), [neighbour])
+        if not neighbour.rows("done")[1:]:
+            self.orders[0].faults.append("its neighbour waits for a server that is back")
+
+    def start_a_neighbour(self, leaf):
         neighbour = Order(self.client, 0, [None])
-        self.release.order.start(neighbour.id, list(tree), id=neighbour.id)
+        self.release.order.start(neighbour.id, [leaf], id=neighbour.id)
+        return neighbour
+
+    def serve_a_neighbour(self, leaf="book"):
+        neighbour = self.start_a_neighbour(leaf)
         self.until(Order.operate, [neighbour])
         if sorted(what for what, _ in set(neighbour.rows("done"))) != ["0", "payment", "shipment"] or neighbour.actions:
             self.orders[0].faults.append(f"its neighbour has done {neighbour.rows('done')}")
@@ -239,7 +282,7 @@ class Batch:
 
 @pytest.fixture
 def search(client, tmp_path, monkeypatch):
-    def faults(count, batches=BATCHES, patience=PATIENCE, client=client):
+    def faults(count, batches=BATCHES, patience=PATIENCE):
         """Yields those of each batch."""
         seeds = iter(range(SEED, SEED + count))
         for number, (troubles, size) in enumerate(itertools.cycle(batches)):
@@ -247,11 +290,12 @@ def search(client, tmp_path, monkeypatch):
                 return
             (folder := tmp_path / str(number)).mkdir()
             monkeypatch.setenv("ORDERS", str(folder))
-            yield from Batch(client, own, troubles, patience).run()
+            yield from Batch(hf.default_client(), own, troubles, patience).run()
 
     return faults
 
 
+@pytest.mark.filterwarnings("ignore:.*is started, so it is no child")
 def test_every_order_ends_rightly(search):
     faults = list(search(COUNT))
     assert not faults, "\n".join(faults)
@@ -290,22 +334,31 @@ def test_the_search_finds_a_mutant(search, monkeypatch, mutant):
     assert next(search(400, [(troubles, 20)], patience=20), None)
 
 
-# The program holds each script as its source spells it, so a copy can have another one of the same length.
-SCRIPT_MUTANTS = {
-    "a fork leaves its original parked": (b"if takeover then takeOver(", b"if not true then takeOver("),
-    "a rewind is not recorded": (b"write(id, 'rewound', rewind)", b"live(id, 'rewound', rewind) "),
+PROGRAM_MUTANTS = {
+    "a fork leaves its original parked": (
+        (FAULTS[:2], 20),
+        in_script(b"if takeover then takeOver(", b"if not true then takeOver("),
+    ),
+    "a rewind is not recorded": (
+        (FAULTS[:2], 20),
+        in_script(b"write(id, 'rewound', rewind)", b"live(id, 'rewound', rewind) "),
+    ),
+    "runs with other errors share their probes": (
+        (["outage"], 60),
+        in_script(b"known.agent, tool, cause })", b"known.agent, tool        })"),
+    ),
+    "suspects with a limit run side by side": (
+        (["deadly neighbour"], 4),
+        in_script(
+            b"  if field(records .. job, $field.suspect) ~= '1'", b"if field(records..job,$field.suspect)..limit~='1'"
+        ),
+    ),
+    "a branch waits for the turn of its own run": ((["conflict"], 10), always_false("sharesNames")),
 }
 
 
-@pytest.mark.parametrize("mutant", SCRIPT_MUTANTS)
-def test_the_search_finds_a_mutant_of_the_store(search, tmp_path, mutant):
-    """Only the operator's client has the mutant, because its requests run these scripts."""
-    code, (old, new) = Path(find_program()).read_bytes(), SCRIPT_MUTANTS[mutant]
-    assert old in code and len(old) == len(new)
-    (copy := tmp_path / "holdfast").write_bytes(code.replace(old, new))
-    copy.chmod(0o755)
-    try:
-        with hf.Client(program=copy) as operator:
-            assert next(search(400, [(FAULTS[:2], 20)], patience=20, client=operator), None)
-    finally:
-        copy.unlink()
+@pytest.mark.parametrize("mutant", PROGRAM_MUTANTS)
+def test_the_search_finds_a_mutant_of_the_program(search, tmp_path, mutant):
+    batch, change = PROGRAM_MUTANTS[mutant]
+    with mutant_program(tmp_path, change):
+        assert next(search(400, [batch], patience=20), None)
