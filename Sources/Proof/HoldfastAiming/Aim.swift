@@ -16,14 +16,11 @@ package struct Aim: Sendable, Hashable {
             let jobs = Set(log.executions.filter(\.isJob).map(\.function))
             return log.places.filter { $0.isEnd && jobs.contains($0.function) }
         }
-        if isKill { return log.places }
-        // A pause takes seconds, and shows most where the function has an effect left.
-        let divided = Set(log.places.filter { !$0.isEnd }.map(\.function))
-        return log.places.filter { !$0.isEnd || !divided.contains($0.function) }
+        return isKill ? log.places : log.placesForPauses
     }
 
-    /// The places that no fault of this kind has hit.
+    /// The places that no fault of this kind has tested.
     package func openPlaces(in log: WorkLog) -> Set<WorkPlace> {
-        places(in: log).subtracting(log.hits.filter { $0.isKill == isKill }.map(\.place))
+        places(in: log).subtracting(log.testedPlaces(byKills: isKill))
     }
 }

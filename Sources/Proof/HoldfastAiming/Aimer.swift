@@ -10,9 +10,9 @@ import Synchronization
 // A job or a step is hit by at most one aimed fault, so that chaos does not use up its retries.
 //
 // Aimed kills come one after the other, and so do aimed pauses. A pause lasts for at least `for`, and until another
-// worker has repeated the work, but for at most the lease and 15 seconds, or a minute. The job then gets three seconds
-// before the rest of its worker wakes up and can cancel it. A function with places between its effects is not paused
-// at its end.
+// worker has repeated the work. It waits for that for the lease and 15 seconds, or at most a minute, and again if an
+// aimed kill has fallen meanwhile. The job then gets three seconds before the rest of its worker wakes up and can
+// cancel it. A function with places between its effects is not paused at its end.
 
 /// Chooses the place of each aimed fault from what the workers have recorded so far, and lets a worker stop there.
 package final class Aimer: Sendable {
@@ -122,12 +122,18 @@ package final class Aimer: Sendable {
     package func waitForRepetition(of stop: WorkLog.Stop) async {
         let lease = update { $0.log.lease } ?? Duration.zero
         let timeout = min(lease + .seconds(15), .seconds(60))
-        await wait(timeout) { log in
-            guard let paused = Self.execution(stop, in: log), paused.caveat == nil else { return true }
-            // A repetition that takes long may be waiting for something that the paused worker holds.
-            let slow = runtime.now.advanced(by: .seconds(-5)).nanoseconds
-            return log.repetitions(of: paused).contains { $0.hasEnded || $0.to == nil && $0.from < slow }
-        }
+        var kills: Int
+        // A kill may have taken the only worker that was free to repeat the work.
+        repeat {
+            kills = update { $0.log.hits.count(where: \.isKill) }
+            let isRepeated = await wait(timeout) { log in
+                guard let paused = Self.execution(stop, in: log), paused.caveat == nil else { return true }
+                // A repetition that takes long may be waiting for something that the paused worker holds.
+                let slow = runtime.now.advanced(by: .seconds(-5)).nanoseconds
+                return log.repetitions(of: paused).contains { $0.hasEnded || $0.to == nil && $0.from < slow }
+            }
+            if isRepeated { return }
+        } while kills < update({ $0.log.hits.count(where: \.isKill) })
     }
 
     /// Gives a resumed job some seconds to end.

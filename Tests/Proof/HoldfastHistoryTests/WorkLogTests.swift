@@ -43,6 +43,19 @@ import Testing
         #expect(coverage.map(\.gap) == ["mail, which no fault has interrupted", nil])
     }
 
+    @Test(arguments: [true, false]) func aPauseTestsItsPlaceOnlyBesideARepetition(isRepeatedInTime: Bool) throws {
+        let place = "shop.py:3 in pay"
+        let pause: [Note] = [
+            serving, ("w1", "working", ["a", "pay", "job", ""]),
+            ("w1", "reached", ["o", "a", .text(place), .text(place), 7]),
+            ("chaos", "fault", [1, "pause", "w1", "SIGSTOP"]), ("chaos", "aimed", ["o", 1]),
+        ]
+        let repetition: [Note] = [("w2", "working", ["a", "pay", "job", ""]), ("w2", "worked", ["a"])]
+        let end: [Note] = [("w1", "worked", ["a"])]
+        let log = WorkLog(try history(pause + (isRepeatedInTime ? repetition + end : end + repetition)))
+        #expect(log.coverage.map(\.placesNotPaused) == [isRepeatedInTime ? [] : [place]])
+    }
+
     @Test func aCountInAComplaintNamesNoJob() throws {
         let history = try history([
             serving, ("w1", "working", ["a", "mail", "job", "id=2"]), ("w1", "working", ["b", "mail", "job", "id=26"]),

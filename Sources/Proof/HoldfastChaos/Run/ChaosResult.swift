@@ -61,11 +61,14 @@ public struct ChaosResult: Sendable, Hashable, Codable {
         let functions = log.coverage
         coverage = functions
         var gaps = functions.compactMap(\.gap)
-        for row in functions where row.killed > 0 && !row.placesNotKilled.isEmpty {
-            let rest = row.placesNotKilled.count - 1
-            gaps.append(
-                "a kill at \(row.placesNotKilled[0])\(rest > 0 ? " and \(rest) more of its function's places" : ""). "
-                    + "Aimed kills go on for the budget's 'coverage'")
+        func addGap(_ fault: String, at places: [String]) {
+            guard let first = places.first else { return }
+            let rest = places.count > 1 ? " and \(places.count - 1) more of its function's places" : ""
+            gaps.append("a \(fault) at \(first)\(rest). Aimed \(fault)s go on for the budget's 'coverage'")
+        }
+        for row in functions {
+            if row.killed > 0 { addGap("kill", at: row.placesNotKilled) }
+            if row.killed + row.paused > 0 { addGap("pause", at: row.placesNotPaused ?? []) }
         }
         if !log.hasProbes, scenario.faults.contains(where: { $0.kind == .kill && $0.target == .worker }) {
             gaps.append(

@@ -12,6 +12,8 @@ public struct FunctionCoverage: Sendable, Hashable, Codable {
     public var places: Int
     /// The places at which no kill was aimed.
     public var placesNotKilled: [String]
+    /// The places at which no execution was paused until its repetition began. Nil if no pause was aimed.
+    public var placesNotPaused: [String]?
     /// Whether this is a step that must not be repeated.
     public var isUnprotected: Bool
 
@@ -33,7 +35,8 @@ public struct FunctionCoverage: Sendable, Hashable, Codable {
 extension WorkLog {
     /// By the name of the function.
     package var coverage: [FunctionCoverage] {
-        let killedPlaces = Set(hits.filter(\.isKill).map(\.place))
+        let killedPlaces = testedPlaces(byKills: true)
+        let unpaused = hits.allSatisfy(\.isKill) ? nil : placesForPauses.subtracting(testedPlaces(byKills: false))
         return Dictionary(grouping: executions, by: \.function).sorted { $0.key < $1.key }.map { function, own in
             let known = places.filter { $0.function == function }
             return FunctionCoverage(
@@ -41,6 +44,7 @@ extension WorkLog {
                 paused: own.count { $0.interruptions.contains { !$0.isKill } },
                 repeated: own.count { !$0.interruptions.isEmpty && !repetitions(of: $0).isEmpty }, places: known.count,
                 placesNotKilled: known.subtracting(killedPlaces).map(\.name).sorted(),
+                placesNotPaused: unpaused?.filter { $0.function == function }.map(\.name).sorted(),
                 isUnprotected: own.allSatisfy { !$0.isJob && $0.caveat != nil })
         }
     }

@@ -17,6 +17,8 @@ package struct WorkLog: Sendable {
     package struct Hit: Sendable, Hashable {
         package let isKill: Bool
         package let place: WorkPlace
+        /// An index of ``WorkLog/executions``.
+        let execution: Int
     }
 
     /// In the order of their beginnings.
@@ -44,6 +46,22 @@ package struct WorkLog: Sendable {
     /// The later executions of the same job or step.
     package func repetitions(of execution: WorkExecution) -> [WorkExecution] {
         executions(of: execution.id).filter { $0.from > execution.from }
+    }
+
+    /// A pause takes seconds, and shows most where the function has an effect left.
+    package var placesForPauses: Set<WorkPlace> {
+        let divided = Set(places.filter { !$0.isEnd }.map(\.function))
+        return places.filter { !$0.isEnd || !divided.contains($0.function) }
+    }
+
+    /// The places that kills or pauses have tested. A pause has tested nothing if it ended before a repetition began.
+    package func testedPlaces(byKills: Bool) -> Set<WorkPlace> {
+        let tests = hits.filter { hit in
+            let own = executions[hit.execution]
+            guard hit.isKill == byKills else { return false }
+            return hit.isKill || own.caveat != nil || repetitions(of: own).contains { $0.from < own.to ?? .max }
+        }
+        return Set(tests.map(\.place))
     }
 
     /// The jobs and steps that this worker is executing.
@@ -112,7 +130,7 @@ package struct WorkLog: Sendable {
             executions[index].interruptions[own].place = stop.description
             let place = WorkPlace(function: executions[index].function, name: stop.place)
             places.insert(place)
-            hits.append(Hit(isKill: interruptions[own].isKill, place: place))
+            hits.append(Hit(isKill: interruptions[own].isKill, place: place, execution: index))
         }
     }
 }
