@@ -5,8 +5,12 @@ application:
   load: python orders.py load
   check: python orders.py check
   queues: [default]
-topology: {nodes: 0, workers: 3}
+# The rest is what `holdfast chaos new` writes.
+topology: {nodes: 3, workers: 3}
 faults:
-  - {fault: kill, on: worker, every: 3s}
-  - {fault: pause, on: worker, every: 5s, for: 4s..5s}
-budget: {seconds: 20, drain: 90s}
+  - {fault: kill, on: worker, every: 3s, points: [aimed]}
+  - {fault: pause, on: worker, every: 10s, for: 1s, points: [aimed]}
+  - {fault: pause, on: worker, every: 5s, for: 4s..5s, points: [step.inside]}
+  - {fault: kill, on: node, every: 10s, for: 500ms..1s}
+  - {fault: kill, on: store, every: 20s, for: 500ms..1s}
+budget: {seconds: 20, coverage: 20s, drain: 90s}
