@@ -289,11 +289,10 @@ bench-agents: setup-tools #: a step of a durable agent and of a graph beside Lan
 
 .PHONY: bench-report
 bench-report: SECONDS_EACH = 1
-bench-report: setup-tools #: measure and rewrite docs/evidence/benchmarks.md (documents need CRANFIELD=folder)
+bench-report: setup-tools #: measure and rewrite docs/evidence/benchmarks.md
 	$(SWIFT) build -c release --product holdfast
 	$(SWIFT) build -c release --product holdfast-bench
-	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS) \
-		$(if $(CRANFIELD),--cranfield "$(CRANFIELD)")
+	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS)
 
 bench-python: setup-tools #: Python's tools, jobs and locks beside RQ and aioredlock
 	$(SWIFT) build -c release --product holdfast

@@ -183,5 +183,5 @@ nav:
           - Chaos scenarios: reference/chaos.md
           - Benchmarks: reference/benchmarks.md
           - reference/bridge.md
-          - architecture.md
+          - How the engine works: repository/Sources/README.md
           - Contributing: repository/CONTRIBUTING.md

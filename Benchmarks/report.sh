@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Measures and rewrites the charts and tables of docs/evidence/benchmarks.md, for `make bench SUBJECT=report`.
-# PROGRAMS is the folder of the optimised holdfast. Locks, jobs and the gateway's limit also need holdfast-bench there.
+# PROGRAMS is the folder of the optimised holdfast. Locks and jobs also need holdfast-bench there.
 #   report.sh setup      only installs the peers
-#   report.sh PROGRAMS [--seconds S] [--rounds N] [--steps N] [--only SUBJECT …] [--cranfield FOLDER] [--docs FOLDER]
+#   report.sh PROGRAMS [--seconds S] [--rounds N] [--steps N] [--only SUBJECT …] [--docs FOLDER]
 set -euo pipefail
 here="$(cd "$(dirname "$0")" && pwd)"
 if [[ "${1:-}" == setup ]]; then

@@ -13,7 +13,7 @@ import tempfile
 from pathlib import Path
 
 NAMES: tuple[str, ...] = ("instructions", "allocations", "system calls")
-# The counts of docs/reference/benchmarks.md, with room for the timers that fire more often on a slower machine.
+# The measured counts, with room for the timers that fire more often on a slower machine.
 BUDGETS: dict[str, tuple[int, ...]] = {"a lock cycle": (230_000, 45, 34), "a job": (180_000, 80, 2)}
 
 

@@ -14,8 +14,8 @@ import tempfile
 from pathlib import Path
 
 WORKS: tuple[str, ...] = ("a run", "a step", "a step under a lock")
-# For each of the works. They are the counts of docs/reference/benchmarks.md, with room for the timers that fire more
-# often on a slower machine.
+# For each of the works. They are the measured counts, with room for the timers that fire more often on a slower
+# machine.
 BUDGETS: dict[tuple[str, str], tuple[int, ...]] = {
     ("redis", "instructions"): (1_900_000, 450_000, 780_000),
     ("python", "instructions"): (1_200_000, 680_000, 820_000),

@@ -64,7 +64,8 @@ def locks(unsynced: list[Row], synced: list[Row]) -> Section:
         more = with_sync.get((row["name"], row["figures"]["clients"]), {})
         figures = row["figures"] | {f"synced_{key}": value for key, value in more.items()}
         rows.append({"name": row["name"].replace("own names, global pool", "Holdfast"), "figures": figures})
-    alone = [row for row in rows if row["figures"]["clients"] == 1 and "all asked" not in row["name"]]
+    # The other contestants ask every node, so the chart leaves out the default, which asks only a quorum.
+    alone = [row for row in rows if row["figures"]["clients"] == 1 and row["name"] != "Holdfast"]
     columns: list[tuple[str, str, Format]] = [
         ("clients", "clients", count),
         ("cycles/s", "cycles_per_s", count),
@@ -112,16 +113,6 @@ def agents(rows: list[Row]) -> Section:
     ]
     note = "without the time of model and tool; less is better"
     return Section(Chart("A step of a durable agent", note, bars(rows, "p50_us"), milliseconds), table(rows, columns))
-
-
-def whole_runs(near: list[Row], far: list[Row]) -> Section:
-    """Both are the `runs` of `holdfast bench agents --whole-runs`, and `far` has a delay of 1 ms."""
-    lines = [["executed by", "at once", "a run", "runs/s", "a run, delayed", "runs/s, delayed"]]
-    for loads in zip(near, far, strict=True):
-        lines.append([loads[0]["place"], str(loads[0]["callers"])])
-        for load in loads:
-            lines[-1] += milliseconds(load["run_us"]["p50"]), count(load["runs_per_s"])
-    return Section(None, markdown(lines))
 
 
 def capacity(docs: Path, result: dict[str, Any]) -> Section:

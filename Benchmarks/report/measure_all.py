@@ -23,9 +23,8 @@ ROOT: Path = Path(__file__).resolve().parents[2]
 PEERS: Path = ROOT / "Benchmarks/peers"
 RESULTS: Path = ROOT / ".build/bench-report"
 SUBJECTS: list[str] = [
-    "locks", "fairness", "jobs", "runs-one-server", "runs", "runs-delayed", "swift-runs", "serving", "archive",
-    "agents", "waiting", "replicas", "shards", "python", "transactions", "documents", "gateway", "trouble",
-    "capacity",
+    "locks", "fairness", "jobs", "runs-one-server", "runs", "runs-delayed", "serving", "agents", "replicas", "python",
+    "transactions", "capacity",
 ]  # fmt: skip
 
 
@@ -80,10 +79,6 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
     def python() -> Any:
         return docs_page.python(medians("python", "python", PEERS / "python.sh", holdfast, *length))
 
-    def swift_runs() -> Any:
-        command = [holdfast, "bench", "agents", "--whole-runs", "--json", *length, "--delay"]
-        return docs_page.whole_runs(*(report_of(*command, delay)["runs"] for delay in ("0s", "1ms")))
-
     def capacity() -> Any:
         command = [ROOT / "Benchmarks/capacity/run.sh", holdfast, "--seconds", seconds]
         return docs_page.capacity(options.docs, result("capacity", *command))
@@ -98,9 +93,6 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
     runs = [PEERS / "runs.sh", holdfast, *length]
     transactions = [PEERS / "transactions.sh", holdfast, "--steps", options.steps, "--rounds", options.rounds]
     serving = [ROOT / "Benchmarks/serving/run.sh", holdfast, "--conversations", options.conversations]
-    trouble = [PEERS / "beside-dbos.sh", ROOT / "Benchmarks/trouble/measure_trouble.py", holdfast]
-    whole_seconds = max(1, round(3 * seconds))
-    gateway = [ROOT / "Benchmarks/gateway/run.sh", options.programs, "--streams", options.streams]
     return {
         "capacity": (capacity, f"one search each, with stages of {seconds:g} s"),
         "locks": (locks, rounds(f"{seconds:g} s")),
@@ -109,18 +101,11 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
         "runs-one-server": (plain("runs-one-server", *runs, "--one-server"), rounds(f"{seconds:g} s")),
         "runs": (plain("runs", *runs), rounds(f"{seconds:g} s")),
         "runs-delayed": (plain("runs-delayed", *runs, "--delay", "1ms"), rounds(f"{seconds:g} s")),
-        "swift-runs": (swift_runs, rounds(f"{seconds:g} s")),
         "serving": (plain("serving", *serving), "one round"),
-        "trouble": (plain("trouble", *trouble), "one round"),
-        "archive": (plain("archive", ROOT / "Benchmarks/archive/run.sh", holdfast), "one round"),
         "agents": (agents, rounds(f"{options.steps} steps")),
-        "waiting": (plain("waiting", sys.executable, PEERS / "agents/waiting.py", holdfast), "one round"),
         "replicas": (plain("replicas", *replicas), rounds(f"20,000 jobs or {options.steps} steps")),
-        "shards": (plain("shards", sys.executable, PEERS / "agents/shards.py", holdfast), "one round"),
         "python": (python, rounds(f"50 turns, 500 jobs or {seconds:g} s")),
         "transactions": (plain("transactions", *transactions), rounds(f"up to {options.steps} steps")),
-        "documents": (plain("documents", PEERS / "documents.sh", holdfast, options.cranfield), "one round"),
-        "gateway": (plain("gateway", *gateway, "--seconds", whole_seconds), f"one round of {whole_seconds} s"),
     }
 
 
@@ -137,9 +122,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--steps", type=int, default=200, help="of each agent")
     parser.add_argument("--conversations", type=int, default=200, help="that stream tokens at once")
-    parser.add_argument("--streams", type=int, default=10_000, help="that the gateway keeps open")
     parser.add_argument("--only", nargs="+", choices=SUBJECTS, default=SUBJECTS)
-    parser.add_argument("--cranfield", type=Path, help="the collection's folder; without it documents are left out")
     parser.add_argument("--docs", type=Path, default=ROOT / "docs", help="a copy of docs to rewrite instead")
     options = parser.parse_args()
     for program in ["holdfast", "holdfast-bench"] if {"locks", "jobs"} & set(options.only) else ["holdfast"]:
@@ -157,9 +140,6 @@ def main() -> int:
     failed: list[str] = []
     for name, (measure, method) in subjects(options).items():
         if name not in options.only:
-            continue
-        if name == "documents" and not options.cranfield:
-            print("== documents keep their old figures: give the Cranfield collection's folder\n", file=sys.stderr)
             continue
         began = time.monotonic()
         try:
