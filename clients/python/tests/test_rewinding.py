@@ -3,6 +3,7 @@
 import asyncio
 import subprocess
 import sys
+import time
 
 import pytest
 from pages import dashboard, texts
@@ -325,3 +326,24 @@ def test_a_run_that_cannot_go_on_offers_only_its_cancellation(client, name):
         assert list(offered(handle := shop.buy.start())) == ["cancel"]
         handle.cancel()
         assert (handle.wait(PATIENCE).status, shop.books) == ("cancelled", ["paid", "paid back"])
+
+
+def test_the_engine_hears_of_a_cancellation_before_the_step_ends(client, name):
+    """Otherwise the end looks like a failure of the step, and a rewind hands that to the repaired code."""
+    began = asyncio.Event()
+
+    async def look():
+        began.set()
+        await asyncio.sleep(3600)
+
+    async def cancel_and_stay_busy(run):
+        task = asyncio.create_task(run.step(look, effect="pure", attempts=1))
+        await began.wait()
+        task.cancel()
+        for _ in range(20):
+            time.sleep(0.01)
+            await asyncio.sleep(0)
+
+    hf.Workflow(cancel_and_stay_busy, name=name).run(id=name)
+    kinds = [entry["kind"] for entry in client.journal(name)]
+    assert "withdrawn" in kinds[: kinds.index("ended")]

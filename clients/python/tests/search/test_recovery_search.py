@@ -94,9 +94,9 @@ class Order:
         if self.trouble in DECISIONS:
             self.faults.append("a decision has parked it")
         elif self.trouble != "outage" and self._progress_at_action.get(info.id) == (progress, offered):
-            self.faults.append(f"{self.actions[-1]} has changed nothing")
+            self.faults.append(f"{self.actions[-1]} has changed nothing: {info.obstacle}\n  {info.id}: {journal}")
         elif self.trouble != "outage" and len(self.actions) == MOST_ACTIONS:
-            self.faults.append("it is parked again and again")
+            self.faults.append(f"it is parked again and again: {info.obstacle}")
         if self.faults:
             return
         self._progress_at_action[info.id] = (progress, offered)

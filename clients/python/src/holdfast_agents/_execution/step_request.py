@@ -215,7 +215,7 @@ class StepRequest:
 
     def _fail(self, number: int, code: str, message: str, may_run_on: bool = False) -> None:
         error = {"code": code, "message": message, "may_run_on": may_run_on}
-        self.request.connection.send({"op": "answer", "call": number, "error": error})
+        self._execution.turns.send_after_withdrawals({"op": "answer", "call": number, "error": error})
 
 
 def run_hooks(point: Any, call: Call) -> None:

@@ -47,6 +47,7 @@ class Turns:
         self._open = 0
         self._steps: list[bytes] = []
         self._withdrawn_elsewhere: set[int] = set()
+        self._after_withdrawals: list[Message] = []
         self._fields: dict[str, Any] = {} if width is None else {"width": width}
 
     @property
@@ -75,6 +76,14 @@ class Turns:
             if is_elsewhere:
                 self._withdrawn_elsewhere.add(step)
         self.announce(blocks)
+
+    def send_after_withdrawals(self, message: Message) -> None:
+        """The engine must know that a step is withdrawn before it ends, or it takes that end for the step's own."""
+        with self._lock:
+            if self._fields.get("withdrawn") and not self._is_closed:
+                self._after_withdrawals.append(message)
+            else:
+                self._connection.send(message)
 
     def spare_work_elsewhere(self) -> None:
         """Leave the children and jobs alone that the code has cancelled in this turn, because a bug has ended it."""
@@ -160,6 +169,7 @@ class Turns:
             # Code that blocks its loop does so in the middle of a turn.
             seen = max(self._passed if blocks_loop else self._seen, self._unordered)
             self._send(steps[first:], fields | {"seen": -1 if self.has_code_ended and not steps else seen})
+            self._send_held_messages()
 
     async def rest(self) -> None:
         """Return when all tasks of the code wait or have ended."""
@@ -172,11 +182,16 @@ class Turns:
         with self._lock:
             self._is_closed = True
             arrived, self._arrived = self._arrived, {}
+            self._send_held_messages()
         if self.is_at_home:
             for replies in arrived.values():
                 for reply, wake in replies:
                     if wake is not None and "timer" not in reply:
                         wake()
+
+    def _send_held_messages(self) -> None:
+        while self._after_withdrawals:
+            self._connection.send(self._after_withdrawals.pop(0))
 
     def _send(self, steps: list[bytes], fields: Message) -> None:
         head = encode({"op": "steps", "execution": self._execution, **fields}, end=b"")[:-1]
