@@ -18,6 +18,7 @@ from holdfast_agents._program import find_program
 
 DECISIONS = ["refused step", "own refusal", "timeout", "time limit", "refused job"]
 FAULTS = ["bug in code", "bug in step", "outage"]
+LONG_TIMES = {"timeout": HOUR, "turn": HOUR}
 _LEAVES = ["book", "book", "book", "look", "sleep", "job", "conflict"]
 _WRAPPERS = ["finally", "handler", "wrap", "limit", "child", "plain child", "started"]
 _JOINS = ["sequence", "sequence", "gather", "group", "collect"]
@@ -218,7 +219,8 @@ class Interpreter:
 
         async def line(number):
             with contextlib.suppress(hf.Conflict):
-                await self.run.step(write_line, price, number, effect="idempotent", writes=price)
+                # With these times, a branch that waits for the turn of its own run never goes on.
+                await self.run.step(write_line, price, number, effect="idempotent", writes=price, **LONG_TIMES)
 
         await self.run.step(read_price, price, effect="pure", reads=price)
         await self.run.step(reprice, price)
