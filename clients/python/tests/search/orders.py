@@ -219,7 +219,7 @@ class Interpreter:
 
         async def line(number):
             with contextlib.suppress(hf.Conflict):
-                # With these times, a branch that waits for the turn of its own run never goes on.
+                # Long times keep a needless wait for the run's own turn from ending by itself.
                 await self.run.step(write_line, price, number, effect="idempotent", writes=price, **LONG_TIMES)
 
         await self.run.step(read_price, price, effect="pure", reads=price)
