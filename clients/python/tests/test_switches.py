@@ -184,9 +184,10 @@ def test_a_name_that_matches_nothing_is_said_so(controls, name, payer):
 
 
 def test_a_worker_of_an_earlier_release_is_named(controls, name, payer):
+    earlier = set(store("SMEMBERS", "rq:workers"))  # Other tests have killed their workers.
     with worker(payer):
         assert controls.switch("hold").warnings == []
-        [record] = [key for key in store("SMEMBERS", "rq:workers") if store("HEXISTS", key, "death") == 0]
+        [record] = set(store("SMEMBERS", "rq:workers")) - earlier
         store("HDEL", record, "hf_controls")
         named = f"the worker {record.removeprefix('rq:worker:')} is of an earlier release"
         assert named in json.loads(holdfast("effects", "hold", "--all", "--json"))["warnings"][0]
