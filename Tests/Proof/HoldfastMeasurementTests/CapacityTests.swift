@@ -9,7 +9,7 @@ import Testing
     /// A first-in, first-out queue before `slots` slots. Nothing begins during `stall`.
     private func stage(
         _ rate: Double, slots: Int = 8, work: Double = 0.1, kind: LoadTraits.Kind = .jobs,
-        limit: Duration = .seconds(5),
+        limit: Duration = .seconds(5), gap: Double = 0,
         stall: Range<Double> = 0..<0, failing: Int = 0, use: ResourceUse = ResourceUse(), submitsLate: Bool = false
     ) -> CapacityStage {
         var free = Array(repeating: 0.0, count: slots)
@@ -20,7 +20,7 @@ import Testing
             }
             let ready = max(due, free[number % slots])
             let began = stall.contains(ready) ? stall.upperBound : ready
-            free[number % slots] = began + work
+            free[number % slots] = began + work + gap
             return TimedOperation(
                 due: instant(due), submitted: instant(submitsLate ? began : due),
                 outcome: .done(began: instant(began), ended: instant(began + work)))
@@ -126,6 +126,14 @@ import Testing
         #expect(bottleneck([stage(100, use: use(machine: 0.95, own: 0.05))], alone: 0.01) == .machine)
         #expect(bottleneck([stage(100, use: use(server: 0.3, machine: 0.5))], alone: 0.01) == .unknown)
         #expect(bottleneck([stage(40)]) == nil)
+    }
+
+    @Test func otherProgramsOnTheMachineDoNotHideFullSlots() {
+        let busy = use(machine: 1, own: 0.02)
+        #expect(stage(16, slots: 2, work: 0.2, gap: 0.05).busySlots == 2)
+        let knee = stage(9, slots: 2, work: 0.2, limit: .seconds(0.3), stall: 2.4..<2.7, use: busy)
+        #expect(bottleneck([knee], alone: 0.2) == .machine)
+        #expect(bottleneck([knee, stage(16, slots: 2, work: 0.2, use: busy)], alone: 0.2) == .slots)
     }
 
     @Test func slotsThatWaitForTheServersNameWhatTheyWaitFor() {

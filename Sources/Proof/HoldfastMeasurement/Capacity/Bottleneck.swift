@@ -47,7 +47,10 @@ package struct Bottleneck: Sendable, Encodable {
         // A stall can break a low rate at which nothing is full.
         let best = stages.filter { $0.verdict == .held }.map(\.rate).max() ?? 0
         let above = broken.filter { $0.rate >= min(best, highest.rate) }
-        return above.lazy.compactMap { saturation(in: $0, traits, idle) }.first
+        let causes = above.compactMap { saturation(in: $0, traits, idle) }
+        // Other programs may fill the CPUs at any rate, and full slots show only well above the knee.
+        if causes.first?.kind == .machine, let slots = causes.first(where: { $0.kind == .slots }) { return slots }
+        return causes.first
             ?? waits(in: highest, traits, idle)
             ?? Bottleneck(kind: .unknown, evidence: doubt(about: highest, idle))
     }

@@ -106,10 +106,9 @@ package struct CapacityStage: Sendable {
                 ? works.count { $0.began <= moment && moment < $0.ended } : nil
         }.sorted()
         guard atWork.count >= 20 else { return }
-        let median = atWork[atWork.count / 2]
-        if median > 0, Double(atWork[atWork.count / 4]) >= 0.8 * Double(atWork[atWork.count * 9 / 10]) {
-            busySlots = median
-        }
+        // A slot is empty for a moment between two operations, and longer on a busy machine.
+        let (most, mean) = (atWork[atWork.count * 9 / 10], Double(atWork.reduce(0, +)) / Double(atWork.count))
+        if most > 0, mean >= 0.75 * Double(most) { busySlots = most }
     }
 }
 
