@@ -277,7 +277,7 @@ import Testing
         try await expect(
             """
             "$HF" enqueue q f --id a; "$HF" job wait a --patience 4s 2>said & until [ -s said ]; do sleep 0.05; done
-            "$HF" job cancel a; wait $!; echo status $?; cat said
+            kill -STOP $!; "$HF" job cancel a; kill -CONT $!; wait $!; echo status $?; cat said
             """, says: "status 1", "was canceled")
     }
 
