@@ -61,3 +61,34 @@ def test_parallel_branches_share_the_turn_of_their_run(client, name, count):
         handle.result(PATIENCE)
     kinds = [entry["kind"] for entry in client.journal(handle.id)]
     assert (kinds.count("conflicted"), kinds.count("blocked"), account.cents) == (count, 0, 7)
+
+
+def test_parallel_branches_share_the_turn_after_their_store_has_refused_them(client, name):
+    revisions, begun, have_all_begun = [1], set(), asyncio.Event()
+
+    @hf.tool(effect="pure", tags=True)
+    async def read() -> None:
+        hf.call().report_tag(name, str(revisions[-1]))
+
+    @hf.tool(effect="idempotent", tags=True, timeout=3600, turn=3600)
+    async def save(number: int) -> None:
+        begun.add(number)
+        if len(begun) == 3:
+            have_all_begun.set()
+        await have_all_begun.wait()
+        if hf.call().tags(name) != [str(revisions[-1])]:
+            raise hf.Conflict(names=[name])
+
+    async def line(number):
+        with pytest.raises(hf.Conflict):
+            await save(number)
+
+    async def rest(shop, run):
+        await read()
+        await run.step(revisions.append, 2, effect="idempotent")
+        await asyncio.gather(*map(line, range(3)))
+
+    shop = Shop(name, rest)
+    with worker(shop.buy):
+        (handle := shop.buy.start()).result(PATIENCE)
+    assert [entry["kind"] for entry in client.journal(handle.id)].count("conflicted") == 3

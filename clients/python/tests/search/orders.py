@@ -18,6 +18,7 @@ from holdfast_agents._program import find_program
 
 DECISIONS = ["refused step", "own refusal", "timeout", "time limit", "refused job"]
 FAULTS = ["bug in code", "bug in step", "outage"]
+# A branch that waits for the turn of its own run then waits for good.
 LONG_TIMES = {"timeout": HOUR, "turn": HOUR}
 _LEAVES = ["book", "book", "book", "look", "sleep", "job", "conflict"]
 _WRAPPERS = ["finally", "handler", "wrap", "limit", "child", "plain child", "started"]
@@ -107,6 +108,17 @@ async def read_price(price: str) -> int:
 
 async def write_line(price: str, number: int) -> None:
     world().add(price, number)
+
+
+@hf.tool(effect="pure", tags=True)
+async def read_page(page: str) -> None:
+    hf.call().report_tag(page, str(len(world().rows(page))))
+
+
+@hf.tool(effect="idempotent", tags=True, **LONG_TIMES)
+async def save_page(page: str, number: int) -> None:
+    if any(tag != str(len(world().rows(page))) for tag in hf.call().tags(page)):
+        raise hf.Conflict(names=[page])
 
 
 @hf.tool(effect="idempotent")
@@ -215,16 +227,22 @@ class Interpreter:
         await hf.default_client().job(job).aio.result()
 
     async def _conflict(self, path):
+        """Branches lose a declared name to another run, and then a name whose tag their store compares."""
         price = f"{self.order}-{path}"
 
         async def line(number):
             with contextlib.suppress(hf.Conflict):
-                # Long times keep a needless wait for the run's own turn from ending by itself.
                 await self.run.step(write_line, price, number, effect="idempotent", writes=price, **LONG_TIMES)
 
+        async def paragraph(number):
+            with contextlib.suppress(hf.Conflict):
+                await save_page(price, number)
+
         await self.run.step(read_price, price, effect="pure", reads=price)
+        await read_page(price)
         await self.run.step(reprice, price)
         await asyncio.gather(*map(line, range(3)))
+        await asyncio.gather(*map(paragraph, range(3)))
         await self._book(path)
 
     async def _kills(self, _):

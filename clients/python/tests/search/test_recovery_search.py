@@ -18,7 +18,7 @@ from pathlib import Path
 
 import orders
 import pytest
-from mutant_programs import in_script, mutant_program
+from mutant_programs import always_false, in_script, mutant_program
 from orders import BORDERS, DECISIONS, FAULTS, Release, generate, nodes
 from support import PATIENCE, worker
 
@@ -353,6 +353,7 @@ PROGRAM_MUTANTS = {
             b"  if field(records .. job, $field.suspect) ~= '1'", b"if field(records..job,$field.suspect)..limit~='1'"
         ),
     ),
+    "a branch waits for the turn of its own run": ((["conflict"], 10), always_false("sharesNames")),
 }
 
 
