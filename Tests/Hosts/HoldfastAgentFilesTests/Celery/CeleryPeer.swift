@@ -144,6 +144,8 @@ struct CeleryPeer: Sendable {
             try await worker.untilItWrites(" ready.", into: log)
             result = .success(try await body(self))
         } catch {
+            // A time limit alone does not say whether the worker was ready, or has got the task.
+            print("Celery's log:\n\((try? String(contentsOfFile: log, encoding: .utf8)) ?? "")")
             result = .failure(error)
         }
         worker.killGroup()

@@ -87,7 +87,10 @@ enum CeleryChecks {
             client: client)
         var result = JSONValue.null
         try await eventually {
-            do { result = try await tool.call(["order": order], context: context) } catch is ToolWait { return false }
+            do { result = try await tool.call(["order": order], context: context) } catch let wait as ToolWait {
+                print("The call waits: \(wait)")
+                return false
+            }
             return true
         }
         return result
