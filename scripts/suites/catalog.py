@@ -41,11 +41,11 @@ def swift_suites(program: str) -> list[Suite]:
 
 
 def python_suites() -> list[Suite]:
-    """The import of the frameworks takes seconds, so their files share a process if they have the same initial."""
+    """The import of the frameworks takes seconds, so their files share a process if their names begin alike."""
     groups: dict[str, list[Path]] = defaultdict(list)
     for path in sorted(PYTHON_TESTS.rglob("test_*.py")):
-        initial = path.name.removeprefix("test_")[0] if "frameworks" in path.parts else ""
-        groups[f"{path.parent.relative_to(PYTHON_TESTS.parent)}/test_{initial}*.py"].append(path)
+        letters = path.name.removeprefix("test_")[:2] if "frameworks" in path.parts else ""
+        groups[f"{path.parent.relative_to(PYTHON_TESTS.parent)}/test_{letters}*.py"].append(path)
     return [
         Suite(
             name,
