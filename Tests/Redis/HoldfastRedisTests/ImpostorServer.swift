@@ -16,6 +16,8 @@ final class ImpostorServer: Sendable {
         case send(String)
         /// The same, one byte per write.
         case trickle(String)
+        /// The same, after some milliseconds.
+        case late(String, milliseconds: Int64)
         case close
     }
 
@@ -102,6 +104,10 @@ final class ImpostorServer: Sendable {
             case .send(let text): channel.writeAndFlush(ByteBuffer(string: text), promise: nil)
             case .trickle(let text):
                 for byte in text.utf8 { channel.writeAndFlush(ByteBuffer(bytes: [byte]), promise: nil) }
+            case .late(let text, let milliseconds):
+                channel.eventLoop.scheduleTask(in: .milliseconds(milliseconds)) {
+                    channel.writeAndFlush(ByteBuffer(string: text), promise: nil)
+                }
             case .close: channel.close(promise: nil)
             }
         }

@@ -191,6 +191,20 @@ import Testing
         }
     }
 
+    @Test func aGivenConnectTimeoutCoversTheFirstAnswerAndNoLaterOne() async throws {
+        let script: ImpostorServer.Script = { call in
+            call.words.first == "INFO" ? [.late(ImpostorServer.info, milliseconds: 200)] : []
+        }
+        try await ImpostorServer.run(script) { given in
+            var configuration = given
+            (configuration.connectTimeout, configuration.commandTimeout) = (.seconds(30), .milliseconds(20))
+            try await withClient(configuration) { client async throws in
+                let error = await #expect(throws: RedisError.self) { try await client.send(RedisCommand("GET", "a")) }
+                #expect(error?.code == .timedOut && error?.outcome == .outcomeUnknown)
+            }
+        }
+    }
+
     @Test func closeDuringAHandshakeEndsAtOnce() async throws {
         let isAsked = AsyncStream.makeStream(of: Void.self)
         let script: ImpostorServer.Script = { _ in

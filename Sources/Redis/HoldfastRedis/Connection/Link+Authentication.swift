@@ -32,11 +32,14 @@ extension Link {
     ) {
         var configuration: RedisConfiguration = configuration(for: pipeline.address)
         configuration.password = password
+        // A proxy accepts at once, and makes its own TLS handshake with the server while the first answer is due.
+        if configuration.isConnectTimeoutSet { pipeline.allow(extra: configuration.connectTimeout) }
         let handshake: Handshake = Handshake(configuration, scripts: scripts)
         let sink: HandshakeSink = HandshakeSink(handshake, on: pipeline) { [configuration, watch] verdict in
             switch verdict {
             case .pending, .asks: break
             case .ready(let info, _):
+                pipeline.allow(extra: .zero)
                 pipeline.enableBarrier(configuration) { watch?.passedOverReplicas(for: configuration) ?? 0 }
                 pipeline.enableGate(watch, configuration)
                 pipeline.keepAuthenticated(configuration)
