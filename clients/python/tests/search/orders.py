@@ -117,7 +117,8 @@ async def read_page(page: str) -> None:
 
 @hf.tool(effect="idempotent", tags=True, **LONG_TIMES)
 async def save_page(page: str, number: int) -> None:
-    if any(tag != str(len(world().rows(page))) for tag in hf.call().tags(page)):
+    # A refusal after a kill would leave the outcome unknown, so this store knows the key of a repeated call.
+    if hf.call().attempt == 1 and any(tag != str(len(world().rows(page))) for tag in hf.call().tags(page)):
         raise hf.Conflict(names=[page])
 
 
