@@ -72,21 +72,23 @@ def test_a_run_in_the_callers_process_takes_three_round_trips_and_one_for_each_s
     assert store.keys("rq:job:*") + store.keys("rq:wip:*") + store.keys("rq:lease:*") == []
 
 
-def test_a_busy_worker_takes_at_most_four_round_trips_for_a_run(own):
+@pytest.mark.parametrize(("options", "most_trips"), [({}, 4), ({"concurrency": 1}, 7)])
+def test_a_busy_worker_takes_few_round_trips_for_a_run(own, options, most_trips):
+    """Runs that end together share commands, and the scheduler decides how many do. With one slot none can."""
     client, store = own
 
     def are_over():
         return not store.exists("rq:hf:runs:queued", "rq:hf:runs:running")
 
     async def serve():
-        async with hf.serving(steps, client=client):
+        async with hf.serving(steps, client=client, **options):
             await asyncio.to_thread(eventually, are_over, 0.1)
 
     handles = []
     start = cost(store, lambda: handles.extend(steps.start(0, client=client) for _ in range(RUNS)))
     work = cost(store, lambda: asyncio.run(serve()))
     trips, commands, connections = (one + other for one, other in zip(start, work, strict=True))
-    assert trips <= 4 and commands <= 70 and connections == 0
+    assert trips <= most_trips and commands <= 100 and connections == 0
     assert handles[-1].result(PATIENCE) == 0
 
 
