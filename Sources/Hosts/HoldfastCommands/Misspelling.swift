@@ -10,11 +10,11 @@ enum Misspelling {
             let configuration = command.configuration
             let known = configuration.subcommands
             if known.isEmpty || configuration.defaultSubcommand != nil || word.hasPrefix("-") { return nil }
-            if let next = known.first(where: { $0.configuration.commandName == word }) {
+            if let next = known.first(where: { $0._commandName == word }) {
                 command = next
                 continue
             }
-            let near = Spelling.nearest(to: word, in: known.compactMap { $0.configuration.commandName })
+            let near = Spelling.nearest(to: word, in: known.map { $0._commandName })
             let hint = near.map { ". Did you mean '\($0)'?" } ?? ""
             return "there is no command '\(word.visible)'\(hint)"
         }

@@ -223,5 +223,6 @@ import Testing
     func aWrongCommandLineIsRefused(_ line: String) async throws {
         let outcome = try await capacity(line)
         #expect(outcome.status == .exited(2) && outcome.error.hasPrefix("holdfast: "), "\(outcome)")
+        #expect(!outcome.error.contains("there is no command"))
     }
 }
