@@ -12,6 +12,8 @@ from test_conflicts import Account
 from test_parking import Shop, in_code, in_step, until_parked
 
 import holdfast_agents as hf
+from holdfast_agents._execution.state import Phase
+from holdfast_agents._execution.step_request import StepRequest
 from holdfast_agents._program import find_program
 
 needs_task_groups = pytest.mark.skipif(sys.version_info < (3, 11), reason="needs asyncio.TaskGroup")
@@ -347,3 +349,34 @@ def test_the_engine_hears_of_a_cancellation_before_the_step_ends(client, name):
     hf.Workflow(cancel_and_stay_busy, name=name).run(id=name)
     kinds = [entry["kind"] for entry in client.journal(name)]
     assert "withdrawn" in kinds[: kinds.index("ended")]
+
+
+@pytest.mark.parametrize("is_after_the_end", [False, True])
+def test_a_step_that_is_cancelled_beside_a_bug_is_no_refusal(client, name, monkeypatch, is_after_the_end):
+    """The step's attempt is on its way when the code fails. A refusal would undo the order after the repair."""
+    is_on_its_way, tasks, call = asyncio.Event(), [], StepRequest._call
+
+    async def arriving_late(request, event, blocks):
+        if shop.is_broken and request._fields["name"] == "packed":
+            is_on_its_way.set()
+            await asyncio.to_thread(eventually, lambda: request._execution.state.phase == Phase.ENDED)
+            tasks[0].cancel()
+            await asyncio.wait(tasks)
+        await call(request, event, blocks)
+
+    async def rest(shop, run):
+        tasks.append(packing := asyncio.create_task(noting(shop, run, "packed")))
+        await run.step(is_on_its_way.wait, name="pause", effect="pure")
+        if shop.is_broken and not is_after_the_end:
+            packing.cancel()
+        shipment = shop.ship()
+        await packing
+        return shipment
+
+    monkeypatch.setattr(StepRequest, "_call", arriving_late)
+    shop = Shop(name, rest)
+    with worker(shop.buy):
+        until_parked(handle := shop.buy.start())
+        shop.is_broken = False
+        client.resume(handle.id)
+        assert (handle.result(PATIENCE), shop.books) == ("shipped", ["paid", "packed"])

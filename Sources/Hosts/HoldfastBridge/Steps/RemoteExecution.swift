@@ -168,9 +168,12 @@ final class RemoteExecution: Sendable {
             if let order = order(fields, for: request) { message.steps.append((request, order)) }
         }
         let isTaken: Bool = state.withLock { [message] state in
-            guard let channel = state.open?.channel, state.end == nil else { return false }
-            channel.post(message)
-            return true
+            guard let channel = state.open?.channel else { return false }
+            var wanted: CodeMessage = message
+            // After the end of the code, only its cancellations still count.
+            if state.end != nil { wanted.steps = [] }
+            channel.post(wanted)
+            return state.end == nil
         }
         if !isTaken { suspend(message.steps.map(\.id)) }
     }

@@ -159,6 +159,7 @@ extension CallExecutor {
                         passed[index] = try await apply(try verdict.get(), index, source.orders[index])
                     case .ended(let end)?:
                         guard running.remove(end.attempt.context.index) != nil else { break }
+                        recordWithdrawal(before: end, by: source)
                         try await ended(end, source.orders[end.attempt.context.index])
                         // After a failure, the run's next result, wait or end does this.
                         if case .succeeded = end.outcome { try? await unpark() }
@@ -177,6 +178,15 @@ extension CallExecutor {
             }
         }
         if let failure { throw failure }
+    }
+
+    /// An attempt may fail because the code has cancelled its step. Without that in the journal, repaired code would
+    /// get the failure as the step's own.
+    private mutating func recordWithdrawal(before end: AttemptEnd, by source: some CallSource<State>) {
+        if case .succeeded = end.outcome { return }
+        let place: CallPlace = state.calls.place(end.attempt.context.index)
+        guard source.hasWithdrawal(at: place), !state.calls[place].isWithdrawn else { return }
+        record(.withdrawn(place))
     }
 
     /// Gives up the pure attempts whose results nobody needs, because the code or the run is cancelled.

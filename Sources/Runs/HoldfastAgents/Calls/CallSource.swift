@@ -18,6 +18,8 @@ protocol CallSource<State>: Sendable {
 
     /// Passes new results to the code, and records what the code wants.
     mutating func exchange(with executor: inout CallExecutor<State>) async throws(RunError) -> CodeStatus
+    /// Whether the code has cancelled this call, and no exchange has recorded that.
+    func hasWithdrawal(at place: CallPlace) -> Bool
     /// Records what a later execution must know, because the run is about to wait without a worker.
     func prepareWait(_ executor: inout CallExecutor<State>)
     /// Makes the code unwind if it is blocked by a call that waits, because the running attempts need that code.
@@ -54,6 +56,8 @@ struct FixedCalls<State: RunProjection>: CallSource {
     var news: WakeUp? { nil }
 
     func exchange(with executor: inout CallExecutor<State>) -> CodeStatus { CodeStatus() }
+
+    func hasWithdrawal(at place: CallPlace) -> Bool { false }
 
     func prepareWait(_ executor: inout CallExecutor<State>) {}
 

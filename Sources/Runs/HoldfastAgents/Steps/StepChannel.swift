@@ -81,6 +81,8 @@ package final class StepChannel: Sendable {
         change { $0.take(state.calls, mayAsk: mayAsk) }
     }
 
+    func hasWithdrawal(at place: CallPlace) -> Bool { sequencer.withLock { $0.hasWithdrawal(at: place) } }
+
     func unwind(from place: CallPlace) { change { $0.unwind(from: place) } }
 
     func unwindFromHeldStep() -> Bool { change { $0.unwindFromHeldStep() } }

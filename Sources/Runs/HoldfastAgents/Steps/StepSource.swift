@@ -171,6 +171,8 @@ struct StepSource: CallSource {
         return try await deliver(to: channel, &executor).isIdle
     }
 
+    func hasWithdrawal(at place: CallPlace) -> Bool { channel?.hasWithdrawal(at: place) == true }
+
     func prepareWait(_ executor: inout CallExecutor<StepState>) {
         // Such code must unwind at a wait, so that its lock is released.
         let holdsLocks: Bool = executor.isInsideBlock(orders)

@@ -149,7 +149,12 @@ package struct StepSequencer: Sendable {
     /// The request of the step at this place, while that step is open.
     package func request(at place: CallPlace) -> Int64? { placed[place]?.id }
 
+    /// Whether the code has cancelled the step at this place, and ``take(_:mayAsk:)`` has not said so.
+    package func hasWithdrawal(at place: CallPlace) -> Bool { withdrawals.contains(place) }
+
     package mutating func receive(_ message: CodeMessage, now: WallTime) {
+        // A branch that has outlived a bug may still cancel a step that runs.
+        if end?.isChanged == true, !isUnwound { for id in message.withdrawn { withdraw(id) } }
         // A thread of the code may ask for a step before it learns of the end.
         guard end == nil, !isUnwound else { return replies += message.steps.map { .dropped($0.id) } }
         (seen, hasBegun) = (message.seen, true)
