@@ -136,6 +136,90 @@ class Rewound(Repaired):
             hf.default_client().reopen(handle.id, rewind=True)
 
 
+class AlreadyRewound:
+    """An operator has taken it back to its failure, and the repaired code waits at a question."""
+
+    effects = SHIPPED
+
+    async def rest(self, run, label):
+        try:
+            await in_step(run, label)
+        except hf.StepFailed:
+            await run.step(str, "alert", effect="idempotent")
+            raise
+        await run.ask("go")
+
+    def store(self, id):
+        with worker(flow := order(id, self.rest, is_broken=True)):
+            until_parked(flow.start(id=id))
+        self.go_back(id)
+        with worker(order(id, self.rest)):
+            asked(self.active(id))
+            reaches(self.active(id), "waiting")
+
+    def go_back(self, id):
+        hf.default_client().resume(id, rewind=True)
+
+    def active(self, id):
+        return id
+
+    def finish(self, id):
+        with worker(order(id, self.rest)):
+            hf.default_client().approve(asked(id))
+            assert result(id) == "ship 7 500"
+
+
+class Forked(AlreadyRewound):
+    """A fork has replaced it. Its id leads to the fork, which pays its bill back."""
+
+    effects = ["bill"]
+
+    def go_back(self, id):
+        hf.default_client().fork(id, at=1, id=self.active(id))
+
+    def active(self, id):
+        return f"{id}-fork"
+
+    def finish(self, id):
+        with worker(flow := order(id, self.rest)):
+            assert flow.handle(id).cancel()
+            reaches(self.active(id), "cancelled")
+        assert effects_of(self.active(id)) == ["no-bill"]
+
+
+class Unfinished:
+    """It was cancelled while its undo was refused, so it is listed until it has paid back."""
+
+    effects = PAID_BACK
+
+    def flow(self, id, is_closed):
+        def pay_back(order):
+            if is_closed:
+                raise hf.Refused("the books are closed")
+            effect("no-bill").function(order)
+
+        async def code(run):
+            await run.step(effect("bill"), 7, undo=pay_back)
+            await run.receive("dispatch")
+
+        return hf.Workflow(code, name=id, refusals=())
+
+    def store(self, id):
+        with worker(flow := self.flow(id, is_closed=True)):
+            handle = flow.start(id=id)
+            reaches(id, "waiting")
+            handle.cancel()
+            reaches(id, "failed")
+
+    def finish(self, id):
+        client = hf.default_client()
+        assert [work.kind for run in client.unfinished() if run.id == id for work in run.work] == ["undo"]
+        with worker(self.flow(id, is_closed=False)):
+            client.resume(id)
+            assert client.wait(id, timeout=PATIENCE).not_undone == []
+        assert id not in [run.id for run in client.unfinished()]
+
+
 class Conflicted(Cancelled):
     """Its code does not catch the conflict of its write."""
 
@@ -317,6 +401,9 @@ CASES = {
     "bug-before-cleanup": Cancelled(before_a_cleanup),
     "uncaught-timeout": Rewound(after_a_timeout),
     "uncaught-conflict": Conflicted(after_a_conflict),
+    "rewound": AlreadyRewound(),
+    "forked-when-parked": Forked(),
+    "unfinished": Unfinished(),
     "unfit": Unfit(),
     "outage": Outage(),
     "suspect": Suspect(),
