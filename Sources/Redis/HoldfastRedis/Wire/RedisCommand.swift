@@ -9,7 +9,7 @@ public struct RedisCommand: Sendable, Hashable {
     private(set) var isSplitTolerant = false
 
     /// Commands that wait at the server would stall everybody behind them on a shared connection.
-    static let blockingNames: Set<String> = [
+    package static let blockingNames: Set<String> = [
         "BLPOP", "BRPOP", "BLMOVE", "BRPOPLPUSH", "BLMPOP", "BZPOPMIN", "BZPOPMAX", "BZMPOP", "WAIT", "WAITAOF",
         "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "MONITOR", "SYNC", "PSYNC",
     ]

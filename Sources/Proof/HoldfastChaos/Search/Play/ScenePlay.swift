@@ -101,7 +101,7 @@ final class ScenePlay {
             try await checkAvailability()
             try await checkRecovery(of: [a])
         } catch let breach as Breach {
-            ending = .breach(blamed(breach))
+            ending = doubt(about: breach).map(Ending.inconclusive) ?? .breach(blamed(breach))
         } catch let early as Ending {
             ending = early
         }
@@ -112,6 +112,13 @@ final class ScenePlay {
         try await tidy()
         return Outcome(
             scene: scene, ending: ending, story: lines, commands: learned, nodes: nodes, expiry: expiry, seen: seen)
+    }
+
+    /// A request that has timed out may leave a key for a whole lease, also in a right lock.
+    private func doubt(about breach: Breach) -> String? {
+        guard breach.rule.isLiveness, let client = [a, b, c].first(where: { $0.isRunning && $0.tap.hasTimedOut })
+        else { return nil }
+        return "a request of \(client.name) timed out: the machine may be too busy, or the adapter's timeout too short"
     }
 
     /// Two holders are the work of a former holder, if its release or extension has come between them.

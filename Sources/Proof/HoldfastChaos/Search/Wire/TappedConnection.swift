@@ -9,6 +9,8 @@ final class TappedConnection {
     private var partial: [LinkFault.Direction: ByteBuffer] = [:]
     /// The commands without a reply, oldest first. A part of the handshake has no number.
     private var unanswered: [(number: Int?, name: String)] = []
+    /// Whether the wiretap has held or lost a frame.
+    private var wasDisturbed: Bool = false
 
     init(_ tap: Wiretap, node: Int) {
         self.tap = tap
@@ -25,6 +27,7 @@ final class TappedConnection {
             let frame = rest?.readSlice(length: length)
         {
             treatment = direction == .request ? request(frame) : reply(frame)
+            if treatment != .pass { wasDisturbed = true }
             if treatment == .pass, !pair.isHolding(direction) {
                 passing.setOrWriteImmutableBuffer(frame)
             } else if treatment != .reset {
@@ -38,6 +41,7 @@ final class TappedConnection {
 
     func clientEnded() {
         if unanswered.contains(where: { $0.number != nil }) { tap.noteAbandoned() }
+        if !wasDisturbed, unanswered.contains(where: { tap.format.needsReply(to: $0.name) }) { tap.noteTimeout() }
     }
 
     func serverEnded(beforeClient: Bool) {

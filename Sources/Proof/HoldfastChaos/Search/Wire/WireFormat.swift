@@ -1,3 +1,4 @@
+import HoldfastRedis
 import NIOCore
 
 /// How the bytes of a connection divide into commands and replies, and how a story shows them.
@@ -56,6 +57,14 @@ enum WireFormat: Sendable {
     /// Whether the server has sent this by itself, as Redis does with a message of a channel.
     func isPush(_ bytes: ByteBuffer, while command: String) -> Bool {
         self == .redis && bytes.readableBytesView.first == UInt8(ascii: ">") && !command.hasSuffix("SUBSCRIBE")
+    }
+
+    /// Whether only a timeout makes a client close its connection before the reply to this command. Clients also end a
+    /// wait in that way, and only Redis' commands tell whether they wait.
+    /// - Parameter command: Empty for a part of the handshake.
+    func needsReply(to command: String) -> Bool {
+        self == .redis && !RedisCommand.blockingNames.contains(command) && !command.hasSuffix("SUBSCRIBE")
+            && !["QUIT", "XREAD", "XREADGROUP"].contains(command)
     }
 
     private static func firstLine(_ bytes: ByteBuffer) -> String {

@@ -26,6 +26,7 @@ final class Wiretap: Sendable {
         var onHold: @Sendable () -> Void = {}
         var held: Int?
         var abandoned: Int = 0
+        var hasTimedOut: Bool = false
         var wasDisconnected: Bool = false
     }
 
@@ -43,6 +44,8 @@ final class Wiretap: Sendable {
     var held: Int? { state.withLock { $0.held } }
     /// How many connections have ended while a command had no reply, as they do when the client's timeout strikes.
     var abandoned: Int { state.withLock { $0.abandoned } }
+    /// Whether the client has given up on a connection that no scene had disturbed.
+    var hasTimedOut: Bool { state.withLock { $0.hasTimedOut } }
 
     /// Whether a server has closed a connection that the client still used.
     var wasDisconnected: Bool { state.withLock { $0.wasDisconnected } }
@@ -94,6 +97,8 @@ final class Wiretap: Sendable {
     }
 
     func noteAbandoned() { state.withLock { $0.abandoned += 1 } }
+
+    func noteTimeout() { state.withLock { $0.hasTimedOut = true } }
 
     func noteDisconnected() { state.withLock { $0.wasDisconnected = true } }
 
