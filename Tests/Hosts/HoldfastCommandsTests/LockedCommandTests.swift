@@ -115,8 +115,9 @@ struct LockedCommandTests {
 
     @Test func isAsNiceAsHoldfast() async throws {
         try await withLockNodes { _, nodes in
+            let unlocked = try await shell("exec nice -n 7 nice", nodes)
             let outcome = try await shell(#"exec nice -n 7 "$@" nice"#, nodes)
-            #expect(outcome.output == "7\n", "\(outcome)")
+            #expect(Int(outcome.output.dropLast()) != nil && outcome.output == unlocked.output, "\(outcome)")
         }
     }
 
