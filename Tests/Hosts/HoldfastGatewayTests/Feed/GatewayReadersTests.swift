@@ -38,7 +38,10 @@ import Testing
             }
             let statistics = try await fixture.store.send(RedisCommand("INFO", "commandstats")).text ?? ""
             let reads = statistics.firstMatch(of: /cmdstat_xrange:calls=(\d+)/).flatMap { Int($0.output.1) } ?? 0
-            #expect((1...2 * messages).contains(reads), "\(reads) reads of \(messages) entries for \(readers) readers")
+            // The sender and the gateway each read once for a message. A gateway that has fallen behind gets a full
+            // reply of eight entries, and reads once more.
+            let most = 2 * messages + messages / 8
+            #expect((1...most).contains(reads), "\(reads) reads of \(messages) entries for \(readers) readers")
         }
     }
 
