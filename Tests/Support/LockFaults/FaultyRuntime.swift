@@ -5,6 +5,7 @@ import Synchronization
 public final class FaultyRuntime: Runtime {
     private let live = LiveRuntime()
     private let ahead = Mutex(Duration.zero)
+    private let stoppedAt = Mutex<Instant?>(nil)
     private let wallJumps = Count()
     private let strike = Mutex<(point: String, action: @Sendable () -> Void)?>(nil)
 
@@ -13,12 +14,15 @@ public final class FaultyRuntime: Runtime {
     /// Lets the clock jump, as it does for a process that was suspended.
     public func jump(_ span: Duration) { ahead.withLock { $0 += span } }
 
+    /// From now on only a jump moves the clock, so no time limit passes because the machine is slow.
+    public func stopClock() { stoppedAt.withLock { $0 = $0 ?? live.now } }
+
     public var now: Instant {
         Step.take()
         return shifted
     }
 
-    private var shifted: Instant { live.now.advanced(by: ahead.withLock { $0 }) }
+    private var shifted: Instant { stoppedAt.withLock { $0 ?? live.now }.advanced(by: ahead.withLock { $0 }) }
 
     /// Runs `action` once, when somebody comes to the point of this name.
     public func at(_ point: String, _ action: @escaping @Sendable () -> Void) {

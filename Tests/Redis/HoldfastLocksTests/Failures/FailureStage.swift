@@ -76,6 +76,8 @@ func withFailureStage(
         try await eventually { locks.votingNodes == nodes }
         // The first round sets the cluster's timer for the limits of all rounds; it is no operation's.
         await locks.release(try await locks.acquire(LockName("the first"), ttl: maximumTTL))
+        // A node that was late in that round is avoided for a while, and the tests count on the usual majority.
+        try await eventually { locks.nodes.allSatisfy { $0.isPrompt(at: runtime.now) } }
         let witness = try await Witness(cluster, locks.keys)
         let stage = FailureStage(
             cluster: cluster, configuration: configuration, transport: transport, runtime: runtime, locks: locks,

@@ -123,20 +123,31 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func aNodeThatWasLateIsSparedForAWhile() async throws {
         try await withStage(hedges: true) { stage in
+            stage.runtime.stopClock()
             let late = preferred(stage)[1]
             stage.link(late).hold(replies: true)
-            let first = try await stage.locks.acquire(stage.name, ttl: .seconds(50))
+            let attempt = Task { try await stage.locks.acquire(stage.name, ttl: .seconds(50)) }
+            // A node is late only if others have answered. Their grants come before the reply to a later command.
+            try await eventually { try await holders(stage) == Set(preferred(stage)) }
+            for node in preferred(stage) where node != late {
+                try await stage.locks.nodes[node].client.send(RedisCommand("PING"))
+            }
+            try await eventually { stage.locks.rounds.deadlines.count == 1 }
+            stage.runtime.jump(stage.locks.rounds.hedgeDelay.current(within: .seconds(50)))
+            let first = try await attempt.value
             #expect(first.holders.count == 5)
             await stage.locks.release(first)
-            #expect(!stage.locks.nodes[late].isPrompt(at: stage.runtime.now))
+            // Without this the next attempt would wait for the late node until the test's time is over.
+            try #require(!stage.locks.nodes[late].isPrompt(at: stage.runtime.now))
             let second = try await stage.locks.acquire(stage.name, ttl: .seconds(50))
             #expect(second.token > first.token)
+            #expect(second.holders.count == 3 && !second.holders.contains(late))
             await stage.locks.release(second)
             stage.link(late).heal()
             stage.runtime.jump(.seconds(2))
-            #expect(stage.locks.nodes[late].isPrompt(at: stage.runtime.now))
             let third = try await stage.locks.acquire(stage.name, ttl: .seconds(50))
             #expect(third.token > second.token)
+            #expect(third.holders == NodeSet(preferred(stage)))
             await stage.locks.release(third)
             try await stage.settle()
             #expect(try await holders(stage) == [])
