@@ -385,7 +385,8 @@ add(
         module("PythonEnvironment", ["Checkout", "HoldfastProcess"]),
         module("TestWorld", ["HoldfastProcess", "HoldfastRuntime"]),
         module("LocalHTTPServer", [nioCore, nioPosix, nioHTTP1]),
-        module("RedisFixture", ["HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "TestWorld"]),
+        module(
+            "RedisFixture", ["HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "TestWorld"]),
         module("LockFaults", ["HoldfastRedis", "HoldfastRuntime", nioCore]),
         module(
             "LockSoak",
@@ -568,8 +569,8 @@ add(
                 "HoldfastAgents", "HoldfastCluster", "HoldfastConformance", "HoldfastDocuments", "HoldfastGateway",
                 "HoldfastHTTP", "HoldfastHTTPResource", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastMain",
                 "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting",
-                "HoldfastWorkflows", "LocalHTTPServer", "TestWorld", httpTypes, log, nioCore, nioHTTP1, nioPosix,
-                nioWebSocket,
+                "HoldfastWorkflows", "LocalHTTPServer", "RedisFixture", "TestWorld", httpTypes, log, nioCore, nioHTTP1,
+                nioPosix, nioWebSocket,
             ]),
         tests(
             "HoldfastTransactionsTests",

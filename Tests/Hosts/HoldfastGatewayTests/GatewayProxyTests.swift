@@ -3,6 +3,7 @@ import HoldfastAgents
 import HoldfastGateway
 import HoldfastHTTP
 import HoldfastProcess
+import RedisFixture
 import TestWorld
 import Testing
 
@@ -14,7 +15,7 @@ import Testing
     ) async throws {
         let directory = try TemporaryDirectory()
         defer { directory.remove() }
-        let (folder, port) = (directory.path, try Installed.freePort())
+        let (folder, port) = (directory.path, try freePort())
         let guide = try String(contentsOfFile: Installed.repository + "/docs/gateway/operations.md", encoding: .utf8)
         let locations = String(try #require(guide.firstMatch(of: /(?s)```nginx(.*?)```/)).output.1)
             .replacing("PROXY_TOKEN", with: secret).replacing("http://127.0.0.1:7700", with: gateway.url)

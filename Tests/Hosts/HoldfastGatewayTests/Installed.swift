@@ -1,18 +1,13 @@
 import Checkout
 import Foundation
 import HoldfastProcess
-import HoldfastRuntime
 import Testing
-
-@testable import HoldfastCluster
 
 /// Programs of this machine, and files of the repository.
 enum Installed {
     static let repository = Checkout.root.path
 
     static func has(_ programs: String...) -> Bool { programs.allSatisfy(FileManager.default.fileExists) }
-
-    static func freePort() throws -> Int { try FreePort.choose(avoiding: [], runtime: LiveRuntime()) }
 
     /// Runs a program, and expects its success.
     static func run(_ program: String, _ arguments: String...) async throws {

@@ -1,6 +1,7 @@
 import HoldfastAgents
 import HoldfastHTTP
 import HoldfastProcess
+import RedisFixture
 import TestWorld
 import Testing
 
@@ -15,7 +16,7 @@ struct Browser: Sendable {
     static func with(_ http: HTTPClient, _ body: (Browser) async throws -> Void) async throws {
         let directory = try TemporaryDirectory()
         defer { directory.remove() }
-        let port = try Installed.freePort()
+        let port = try freePort()
         let command = Command("/usr/bin/env", ["TMPDIR=\(directory.path)", "/usr/bin/chromedriver", "--port=\(port)"])
         try await Installed.running(command) {
             let driver = GatewayClient(url: "http://127.0.0.1:\(port)", http: http)
