@@ -23,12 +23,13 @@ import Testing
 
     /// A right lock. The request for the scene's lock that follows a release times out, and so does its clean-up.
     /// The server is busy with the command, which is therefore still without a reply when the client gives up.
+    /// The stall ends well within the 3 s after which a waiter is killed.
     private static let impatientAdapter = """
         import contextlib, protocol, redis
         serve, protocol.serve = protocol.serve, lambda adapter: None
         import queue_mistakes as q
 
-        STALL = "while redis.call(ARGV[3])[1] * 1000 < now + 2000 do end "
+        STALL = "repeat local t = redis.call(ARGV[3]) until t[1] * 1000 + t[2] / 1000 > now + 1500 "
 
         class Impatient(q.Locks):
             def open(self, nodes):
