@@ -145,6 +145,7 @@ import Testing
             await stage.locks.release(second)
             stage.link(late).heal()
             stage.runtime.jump(.seconds(2))
+            #expect(stage.locks.nodes[late].isPrompt(at: stage.runtime.now))
             let third = try await stage.locks.acquire(stage.name, ttl: .seconds(50))
             #expect(third.token > second.token)
             #expect(third.holders == NodeSet(preferred(stage)))
