@@ -15,4 +15,14 @@ package enum AppendOnlyFile {
         let whole = "\(directory)/appendonly.aof"
         return FileManager.default.fileExists(atPath: whole) ? whole : nil
     }
+
+    /// Whether the snapshot at its beginning has the format that Valkey 9 introduced, which no other server reads.
+    static func needsValkey(in directory: String) -> Bool {
+        let parts = "\(directory)/appendonlydir"
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: parts)) ?? []
+        let signature = Data("VALKEY".utf8)
+        return names.filter { $0.hasSuffix(".base.rdb") }.contains { name in
+            (try? FileHandle(forReadingAtPath: "\(parts)/\(name)")?.read(upToCount: signature.count)) == signature
+        }
+    }
 }

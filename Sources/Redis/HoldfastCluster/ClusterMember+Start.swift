@@ -35,13 +35,25 @@ extension ClusterMember {
             case .ended(let status):
                 failure = status.map { "\($0)" } ?? "it ended"
                 if !log.text().contains("Address already in use") {
-                    throw .didNotStart(member: name, reason: failure, log: log.text())
+                    throw await wrongServer() ?? .didNotStart(member: name, reason: failure, log: log.text())
                 }
             }
             if attempt == tries { throw .didNotStart(member: name, reason: failure, log: log.text()) }
             let other = try FreePort.choose(avoiding: [port], runtime: runtime)
             state.withLock { $0.port = other }
         }
+    }
+
+    /// A server takes the files of a newer one for damaged, and its log advises a repair that would destroy them.
+    private func wrongServer() async -> ClusterError? {
+        guard AppendOnlyFile.needsValkey(in: dataDirectory), await !ServerBinary.readsValkeyFiles(plan.binary) else {
+            return nil
+        }
+        let reason =
+            "its data needs Valkey 9 or later, which Holdfast's wheel brings, and \(plan.binary) is another server. "
+            + "The files are intact. Install the wheel again, name such a server in HOLDFAST_REDIS_SERVER, "
+            + "or begin with an empty cluster in another directory"
+        return .didNotStart(member: name, reason: reason, log: "")
     }
 
     /// One attempt. Unless it ends ready, nothing is left running.

@@ -25,7 +25,7 @@ struct ClusterState: Codable, Equatable {
     var partitions: Int?
     /// Nil unless this is an ``EmbeddedCluster``.
     var isOnDemand: Bool?
-    /// Nil unless the servers are ``ServerBinary/bundled``.
+    /// Nil unless the servers are ``ServerBinary/bundled``, or their data needs such a server.
     var hasBundledServer: Bool?
 
     /// The numbers of servers and their fsync settings.

@@ -62,6 +62,10 @@ public final class LocalCluster: Sendable {
 
     /// Records the members as they are now.
     func record() throws(ClusterError) {
+        // The mark outlasts a start with another server, so that the right one is chosen once it is back.
+        let isValkeys = members.contains {
+            $0.plan.binary == ServerBinary.bundled || AppendOnlyFile.needsValkey(in: $0.dataDirectory)
+        }
         let state = ClusterState(
             lifetime: lifetime, nodeFsync: configuration.nodeFsync, storeFsync: configuration.storeFsync,
             members: members.map { member in
@@ -70,7 +74,7 @@ public final class LocalCluster: Sendable {
                         name: member.name, role: member.role, port: state.port, process: state.process?.identity)
                 }
             }, shards: shards, partitions: partitions, isOnDemand: configuration.isOnDemand ? true : nil,
-            hasBundledServer: members.contains { $0.plan.binary == ServerBinary.bundled } ? true : nil)
+            hasBundledServer: isValkeys ? true : nil)
         try recording.withLock { _ throws(ClusterError) in try state.save(to: directory) }
     }
 }

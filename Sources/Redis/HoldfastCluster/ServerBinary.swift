@@ -13,10 +13,12 @@ package enum ServerBinary {
 
     /// HOLDFAST_REDIS_SERVER if set, else the bundled server, else redis-server or valkey-server in PATH.
     ///
-    /// - Parameter prefersPath: Whether the bundled server comes last.
+    /// - Parameters:
+    ///   - prefersPath: Whether the bundled server comes last.
+    ///   - prefersValkey: Whether valkey-server comes before redis-server.
     package static func find(
         named name: String? = Environment.variable("HOLDFAST_REDIS_SERVER"), path: String? = nil,
-        bundled: String? = bundled, prefersPath: Bool = false
+        bundled: String? = bundled, prefersPath: Bool = false, prefersValkey: Bool = false
     ) throws(ClusterError) -> String {
         if let name, !name.isEmpty {
             do { return try Executable.find(name, path: path) } catch {
@@ -24,7 +26,7 @@ package enum ServerBinary {
             }
         }
         if let bundled, !prefersPath { return bundled }
-        for name in ["redis-server", "valkey-server"] {
+        for name in prefersValkey ? ["valkey-server", "redis-server"] : ["redis-server", "valkey-server"] {
             if let found = try? Executable.find(name, path: path) { return found }
         }
         if let bundled { return bundled }
@@ -34,6 +36,18 @@ package enum ServerBinary {
     /// A cluster that another server wrote stays with the one in PATH, because Valkey cannot read the files of
     /// Redis 7.4 and later.
     static func find(for state: ClusterState?) throws(ClusterError) -> String {
-        try find(prefersPath: state != nil && state?.hasBundledServer != true)
+        let isValkeys = state?.hasBundledServer == true
+        return try find(prefersPath: state != nil && !isValkeys, prefersValkey: isValkeys)
+    }
+
+    /// Whether the program says that it is Valkey 9 or later.
+    static func readsValkeyFiles(_ program: String) async -> Bool {
+        var command = Command(program, ["--version"])
+        command.output = .pipe
+        guard let child = try? await ChildProcess.start(command) else { return false }
+        var lines = child.output?.lines().makeAsyncIterator()
+        let line = try? await lines?.next()
+        _ = await child.wait()
+        return (line?.firstMatch(of: /^Valkey server v=(\d+)\./).flatMap { Int($0.1) } ?? 0) >= 9
     }
 }
