@@ -387,10 +387,13 @@ add(
         module("LocalHTTPServer", [nioCore, nioPosix, nioHTTP1]),
         module(
             "RedisFixture", ["HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "TestWorld"]),
-        module("LockFaults", ["HoldfastRedis", "HoldfastRuntime", nioCore]),
+        module("LockFaults", ["HoldfastRedis", "HoldfastRuntime", "TestWorld", nioCore]),
         module(
             "LockSoak",
-            ["HoldfastCluster", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LockFaults"]),
+            [
+                "HoldfastCluster", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "LockFaults",
+                "TestWorld",
+            ]),
         // A process for the tests to kill while it writes to a fenced resource.
         program("resource-writer", ["HoldfastLocks", "HoldfastResources", "HoldfastSQLite"]),
         // Jobs with effects, and blows at the moments that matter.
@@ -463,7 +466,7 @@ add(
             "HoldfastTracesTests",
             [
                 "HoldfastAgents", "HoldfastHTTP", "HoldfastModels", "HoldfastRunCore", "HoldfastRuntime",
-                "HoldfastTraces", "LocalHTTPServer", tracing, inMemoryTracing,
+                "HoldfastTraces", "LocalHTTPServer", "TestWorld", tracing, inMemoryTracing,
             ]),
         tests(
             "HoldfastHTTPTests",
@@ -490,13 +493,13 @@ add(
             "HoldfastResourcesTests",
             [
                 "HoldfastCluster", "HoldfastConformance", "HoldfastDigest", "HoldfastFencing", "HoldfastLocks",
-                "HoldfastRedis", "HoldfastResources", "TestWorld",
+                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "TestWorld",
             ]),
         tests(
             "HoldfastSQLiteTests",
             [
-                "HoldfastConformance", "HoldfastLocks", "HoldfastProcess", "HoldfastResources", "HoldfastSQLite",
-                "TestWorld", "resource-writer", sqlite,
+                "HoldfastConformance", "HoldfastLocks", "HoldfastProcess", "HoldfastResources", "HoldfastRuntime",
+                "HoldfastSQLite", "TestWorld", "resource-writer", sqlite,
             ]),
         tests(
             "HoldfastHummingbirdTests",
@@ -618,7 +621,7 @@ add(
             "HoldfastMeasurementTests",
             [
                 "HoldfastBench", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement",
-                "HoldfastRedis", "HoldfastRuntime",
+                "HoldfastRedis", "HoldfastRuntime", "TestWorld",
             ]),
         tests("HoldfastHistoryTests", ["HoldfastHistory", "HoldfastRuntime"]),
         tests(

@@ -3,6 +3,7 @@ import HoldfastRuntime
 import HoldfastTraces
 import LocalHTTPServer
 import Synchronization
+import TestWorld
 import Testing
 import Tracing
 
@@ -30,7 +31,7 @@ import Tracing
             configuration.headers["Authorization"] = "Bearer secret"
             let client = HTTPClient()
             let exporter = OTLPExporter(configuration, client: client)
-            let tracer = OTLPTracer(exporter, runtime: FixedRuntime())
+            let tracer = OTLPTracer(exporter, runtime: ManualClock(isRunning: true, randomBits: 0x1010_1010_1010_1010))
             var context = ServiceContext.topLevel
             let carrier = ["traceparent": "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"]
             tracer.extract(carrier, into: &context, using: Headers())
@@ -82,13 +83,4 @@ private struct Moment: TracerInstant {
     let nanosecondsSinceEpoch: UInt64
     init(_ nanoseconds: UInt64) { nanosecondsSinceEpoch = nanoseconds }
     static func < (left: Moment, right: Moment) -> Bool { left.nanosecondsSinceEpoch < right.nanosecondsSinceEpoch }
-}
-
-/// Draws the same id each time.
-private struct FixedRuntime: Runtime {
-    private let base = LiveRuntime()
-    var now: Instant { base.now }
-    var wallTime: WallTime { base.wallTime }
-    func sleep(until deadline: Instant) async throws { try await base.sleep(until: deadline) }
-    func randomBits() -> UInt64 { 0x1010_1010_1010_1010 }
 }

@@ -4,6 +4,7 @@ import HoldfastJobs
 import HoldfastProcess
 import HoldfastRuntime
 import Synchronization
+import TestWorld
 import Testing
 
 @testable import HoldfastCommands
@@ -162,19 +163,8 @@ struct JobsCommandTests {
         }
     }
 
-    /// A clock that a test moves.
-    private final class HandClock: Runtime {
-        private let time = Mutex(Instant(nanoseconds: 0))
-
-        var now: Instant { time.withLock { $0 } }
-        var wallTime: WallTime { WallTime(microseconds: 0) }
-        func advance(by span: Duration) { time.withLock { $0 = $0.advanced(by: span) } }
-        func sleep(until deadline: Instant) async throws {}
-        func randomBits() -> UInt64 { 0 }
-    }
-
     @Test func aCommandMayAnswerTwoSignalsButNotTheThird() {
-        let clock = HandClock()
+        let clock = ManualClock()
         let interruption = Interruption(runtime: clock)
         let answered = Mutex(0)
         #expect(!interruption.signalled())
@@ -193,7 +183,7 @@ struct JobsCommandTests {
     }
 
     @Test func aTroubleIsToldOnceAMinute() {
-        let clock = HandClock()
+        let clock = ManualClock()
         let news = NewsFilter(clock)
         #expect(news.isNews("refused") && !news.isNews("refused") && news.isNews("reset"))
         clock.advance(by: .seconds(60))

@@ -15,9 +15,9 @@ import Testing
     typealias Open = @Sendable ((any EmbeddingModel)?) async throws -> MemoryStore
 
     private func withMemory(
-        in place: Place, _ body: (Memory, SetClock, @escaping Open) async throws -> Void
+        in place: Place, _ body: (Memory, ManualClock, @escaping Open) async throws -> Void
     ) async throws {
-        let clock = SetClock()
+        let clock = ManualClock(isRunning: true, date: WallTime(microseconds: 1_000_000_000_000))
         func run(_ open: @escaping Open) async throws {
             try await body(try await open(nil).namespace("customers/ann"), clock, open)
         }
@@ -43,7 +43,7 @@ import Testing
             let others = try await open(nil)
             #expect(try await others.namespace("customers/bob").search("nuts").isEmpty)
             #expect(try await others.namespaces() == ["customers/ann"])
-            clock.advance(seconds: 61)
+            clock.setWallTime(ahead: .seconds(61))
             #expect(try await memory.get("phone") == nil)
             #expect(try await memory.search("call").isEmpty)
             // The name is free again.

@@ -1,23 +1,13 @@
 import Foundation
 import HoldfastMeasurement
 import HoldfastRuntime
-import Synchronization
+import TestWorld
 import Testing
 
 @Suite struct OpenLoopTests {
-    /// A clock that jumps to the end of each sleep, for one task.
-    private final class JumpingClock: Runtime {
-        private let time = Mutex(Instant(nanoseconds: 0))
-
-        var now: Instant { time.withLock { $0 } }
-        var wallTime: WallTime { WallTime(microseconds: 0) }
-        func sleep(until deadline: Instant) async throws { time.withLock { $0 = max($0, deadline) } }
-        func randomBits() -> UInt64 { 0 }
-    }
-
     /// One client for 6 s. Its server takes `service` for a lock, and answers nothing from second 2 to second 4.
     private func stalled(rate: Int?, service: Duration = .milliseconds(1)) async throws -> LockFigures {
-        let clock = JumpingClock()
+        let clock = ManualClock(skipping: .seconds(3600), randomBits: 0)
         var load = LockLoad(clients: 1, for: .seconds(6))
         load.rate = rate
         return try await load.drive(from: clock.now, runtime: clock) { [load] _ in
@@ -29,7 +19,7 @@ import Testing
     }
 
     @Test func aClientThatNeverGetsItsLockAgainIsAResult() async throws {
-        let clock = JumpingClock()
+        let clock = ManualClock(skipping: .seconds(3600), randomBits: 0)
         let load = LockLoad(clients: 1, for: .seconds(6))
         let figures = try await load.drive(from: clock.now, runtime: clock) { _ in
             let isLockedOut = clock.now.nanoseconds >= 2_000_000_000

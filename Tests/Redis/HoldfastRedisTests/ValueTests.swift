@@ -1,5 +1,6 @@
 import HoldfastRuntime
 import NIOCore
+import TestWorld
 import Testing
 
 @testable import HoldfastRedis
@@ -53,24 +54,19 @@ import Testing
 }
 
 @Suite struct BackoffTests {
-    private struct Full: Runtime {
-        var now: Instant { Instant(nanoseconds: 0) }
-        var wallTime: WallTime { WallTime(microseconds: 0) }
-        func sleep(until deadline: Instant) async throws {}
-        func randomBits() -> UInt64 { .max }
-    }
+    private let longestJitter = ManualClock(randomBits: .max)
 
     @Test func doublesUpToItsLimitAndStartsAgain() {
         var backoff = Backoff(first: .milliseconds(50), maximum: .milliseconds(150))
-        let pauses = (0..<4).map { _ in backoff.next(Full()).seconds }
+        let pauses = (0..<4).map { _ in backoff.next(longestJitter).seconds }
         for (pause, limit) in zip(pauses, [0.05, 0.1, 0.15, 0.15]) { #expect(abs(pause - limit) < 1e-6) }
         backoff.reset()
-        #expect(abs(backoff.next(Full()).seconds - 0.05) < 1e-6)
+        #expect(abs(backoff.next(longestJitter).seconds - 0.05) < 1e-6)
     }
 
     @Test func zeroIsNoPermissionToSpin() {
         var backoff = Backoff(first: .zero, maximum: .zero)
-        #expect(backoff.next(Full()) > .zero)
+        #expect(backoff.next(longestJitter) > .zero)
     }
 }
 

@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastConformance
 import HoldfastLocks
+import HoldfastRuntime
 import TestWorld
 import Testing
 
@@ -50,7 +51,7 @@ import Testing
 
     @Test func keysAreForgottenAfterTheirRetentionAndTheLogIsTidied() async throws {
         try await withTemporaryDirectory { directory in
-            let clock = SetClock()
+            let clock = ManualClock(isRunning: true, date: WallTime(microseconds: 1_000_000_000_000))
             let path = "\(directory)/value"
             let resource = try FileResource(path, retention: .seconds(100), keyLimit: 300, runtime: clock)
             for number in 1...300 { _ = try await resource.apply([], token: token, key: IdempotencyKey("\(number)")) }
@@ -59,10 +60,10 @@ import Testing
             }
             guard case .unavailable(let full) = error else { throw try #require(error) }
             #expect(full.code == .full && full.outcome == .notWritten)
-            clock.advance(seconds: 99)
+            clock.setWallTime(ahead: .seconds(99))
             let repeated = try await resource.apply([], token: token, key: IdempotencyKey("1"))
             #expect(repeated.isReplay)
-            clock.advance(seconds: 1)
+            clock.setWallTime(ahead: .seconds(100))
             let fresh = try await resource.apply([7], token: token, key: IdempotencyKey("1"))
             #expect(!fresh.isReplay && fresh.sequence == 301)
             let log = try Data(contentsOf: URL(filePath: "\(directory)/.value.holdfast/log"))

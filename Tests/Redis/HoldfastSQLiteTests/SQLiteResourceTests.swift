@@ -3,6 +3,7 @@ import GRDB
 import HoldfastConformance
 import HoldfastLocks
 import HoldfastResources
+import HoldfastRuntime
 import TestWorld
 import Testing
 
@@ -61,14 +62,14 @@ import Testing
 
     @Test func keysAreForgottenAfterTheirRetentionAndNotBefore() async throws {
         try await withTemporaryDirectory { directory in
-            let clock = SetClock()
+            let clock = ManualClock(isRunning: true, date: WallTime(microseconds: 1_000_000_000_000))
             let store = try await SQLiteStore.open("\(directory)/store", runtime: clock)
             let resource = try store.resource("r", retention: .seconds(100))
             for number in 1...200 { try await _ = resource.apply([], token: token, key: IdempotencyKey("\(number)")) }
-            clock.advance(seconds: 99)
+            clock.setWallTime(ahead: .seconds(99))
             let repeated = try await resource.apply([], token: token, key: IdempotencyKey("1"))
             #expect(repeated.isReplay && repeated.sequence == 1)
-            clock.advance(seconds: 1)
+            clock.setWallTime(ahead: .seconds(100))
             let fresh = try await resource.apply([7], token: token, key: IdempotencyKey("1"))
             #expect(!fresh.isReplay && fresh.sequence == 201)
             for number in 1...4 { try await _ = resource.apply([], token: token, key: IdempotencyKey("n\(number)")) }

@@ -5,7 +5,7 @@ import TestWorld
 import Testing
 
 @Suite(.timeLimit(.minutes(1))) struct AgentTests {
-    private let runtime = RecordingRuntime(skipping: .seconds(10))
+    private let runtime = ManualClock(skipping: .seconds(10), randomBits: .max)
 
     private func agent(_ turns: [ScriptedModel.Turn], _ tools: [any Tool], limits: AgentLimits = AgentLimits()) throws
         -> Agent
@@ -196,7 +196,7 @@ import Testing
     @Test func theTimeOfARunEndsAModelAndATool() async throws {
         var limits = AgentLimits()
         limits.time = .seconds(9)
-        let silent = Agent(model: SilentModel(), limits: limits, runtime: RecordingRuntime(skipping: .seconds(10)))
+        let silent = Agent(model: SilentModel(), limits: limits, runtime: ManualClock(skipping: .seconds(10), randomBits: .max))
         #expect(try await silent.run("go").stopReason == .timeLimit(.seconds(9)))
         // The call takes 15 of the run's 20 seconds; the rest is skipped, asleep or trying again.
         limits.time = .seconds(20)

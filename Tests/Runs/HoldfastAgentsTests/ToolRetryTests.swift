@@ -5,7 +5,7 @@ import Testing
 
 /// The clock skips each pause, and every random pause is as long as it can be.
 @Suite(.timeLimit(.minutes(1))) struct ToolRetryTests {
-    private let runtime = RecordingRuntime(skipping: .seconds(30))
+    private let runtime = ManualClock(skipping: .seconds(30), randomBits: .max)
 
     /// - Returns: the pauses between the attempts of a call that always fails, in milliseconds.
     private func pauses(

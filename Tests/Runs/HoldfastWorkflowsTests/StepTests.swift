@@ -160,7 +160,7 @@ import Testing
 
     /// The first step costs as much as the last, and each costs one write. A pure step costs none.
     @Test func aStepCostsOneRoundTrip() async throws {
-        let clock = PausableClock()
+        let clock = ManualClock(isRunning: true)
         try await WorkflowFixture.with(runtime: clock) { fixture in
             let costs = Log<Int>()
             let steps = 300

@@ -1,28 +1,19 @@
 public import HoldfastRuntime
 import Synchronization
+package import TestWorld
 
-/// The live runtime with clocks that jump, and a count of who uses it.
+/// A running ``ManualClock`` with a time of day that jumps, and a count of who uses it.
 public final class FaultyRuntime: Runtime {
-    private let live = LiveRuntime()
-    private let ahead = Mutex(Duration.zero)
-    private let stoppedAt = Mutex<Instant?>(nil)
+    package let clock = ManualClock(isRunning: true)
     private let wallJumps = Count()
     private let strike = Mutex<(point: String, action: @Sendable () -> Void)?>(nil)
 
     public init() {}
 
-    /// Lets the clock jump, as it does for a process that was suspended.
-    public func jump(_ span: Duration) { ahead.withLock { $0 += span } }
-
-    /// From now on only a jump moves the clock, so no time limit passes because the machine is slow.
-    public func stopClock() { stoppedAt.withLock { $0 = $0 ?? live.now } }
-
     public var now: Instant {
         Step.take()
-        return shifted
+        return clock.now
     }
-
-    private var shifted: Instant { stoppedAt.withLock { $0 ?? live.now }.advanced(by: ahead.withLock { $0 }) }
 
     /// Runs `action` once, when somebody comes to the point of this name.
     public func at(_ point: String, _ action: @escaping @Sendable () -> Void) {
@@ -40,23 +31,18 @@ public final class FaultyRuntime: Runtime {
         Watch.current?.counts.wallReadings.add(1)
         let month = Int64(30 * 86_400) * 1_000_000
         let sign: Int64 = wallJumps.add(1).isMultiple(of: 2) ? 1 : -1
-        return WallTime(microseconds: live.wallTime.microseconds + sign * month * Int64(wallJumps.value))
+        return WallTime(microseconds: clock.wallTime.microseconds + sign * month * Int64(wallJumps.value))
     }
 
     public func sleep(until deadline: Instant) async throws {
         Watch.current?.counts.sleeps.add(1)
         Step.take()
-        // In small parts, so that a jump of the clock is noticed.
-        while true {
-            let left = shifted.duration(to: deadline)
-            try await live.sleep(for: min(max(left, .zero), .milliseconds(5)))
-            if left <= .milliseconds(5) { break }
-        }
+        try await clock.sleep(until: deadline)
         Step.take()
     }
 
     public func randomBits() -> UInt64 {
         Step.take()
-        return live.randomBits()
+        return clock.randomBits()
     }
 }

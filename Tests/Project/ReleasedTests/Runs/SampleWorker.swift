@@ -107,7 +107,9 @@ struct SampleWorker: Sendable {
         limits.attempts = 3
         if request.agent == "brief" { limits.turns = 1 }
         // A run asks a model that was down again after ten seconds. With this clock it waits longer than the test.
-        let runtime = isFirst && request.input.hasSuffix("outage") ? ShiftedRuntime(ahead: 1800) : sample.clock
+        let later = ManualClock(isRunning: true)
+        later.setWallTime(ahead: .seconds(1800))
+        let runtime = isFirst && request.input.hasSuffix("outage") ? later : sample.clock
         return Agent(
             model: PlanModel(input: request.input, stuck: isFirst ? stuck : nil), tools: try ToolSet(tools()),
             instructions: "Follow the plan.", limits: limits, runtime: runtime)

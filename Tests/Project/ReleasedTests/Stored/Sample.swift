@@ -5,6 +5,7 @@ import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
 import RedisFixture
+import TestWorld
 
 /// A directory with something of everything that Holdfast stores: a cluster's servers, and files beside them.
 ///
@@ -32,7 +33,7 @@ struct Sample: Sendable {
     let storeURL: String
     var memo: Memo
     /// Has the same time of day as the servers.
-    let clock: ShiftedRuntime
+    let clock: ManualClock
 
     var storeOption: [String] { ["--store", storeURL] }
 
@@ -47,7 +48,7 @@ struct Sample: Sendable {
         let configuration = cluster(in: directory)
         let cluster = try await LocalCluster.start(configuration, lifetime: .detached)
         try await with(
-            cluster, Memo(), ShiftedRuntime(), in: directory,
+            cluster, Memo(), ManualClock(isRunning: true), in: directory,
             finally: { _ = try await LocalCluster.stop(configuration.directory) }
         ) { sample in
             var sample = sample
@@ -75,7 +76,8 @@ struct Sample: Sendable {
             configuration.extraSettings[name] = settings
         }
         let cluster = try await LocalCluster.start(configuration)
-        let runtime = ShiftedRuntime(ahead: -age)
+        let runtime = ManualClock(isRunning: true)
+        runtime.setWallTime(ahead: .seconds(-age))
         let shards = isMoved ? try await move(cluster, in: directory, clock.environment) : nil
         return try await with(
             cluster, store: shards?.storeURLs[0], memo, runtime, in: directory,
@@ -83,7 +85,7 @@ struct Sample: Sendable {
         ) {
             try await body($0) { seconds in
                 try clock.set(ahead: seconds - age)
-                runtime.set(ahead: seconds - age)
+                runtime.setWallTime(ahead: .seconds(seconds - age))
             }
         }
     }
@@ -118,7 +120,7 @@ struct Sample: Sendable {
     private static func memo(in directory: String) -> URL { URL(filePath: "\(directory)/memo.json") }
 
     private static func with<Value>(
-        _ cluster: LocalCluster, store: String? = nil, _ memo: Memo, _ clock: ShiftedRuntime, in directory: String,
+        _ cluster: LocalCluster, store: String? = nil, _ memo: Memo, _ clock: ManualClock, in directory: String,
         finally stop: () async throws -> Void, _ body: (Sample) async throws -> Value
     ) async throws -> Value {
         let result: Result<Value, any Error>

@@ -33,7 +33,7 @@ import Testing
                         for node in 0..<5 { stage.link(node).hold(requests: true, replies: true) }
                         try await stage.witness.expire(stage.name)
                         let next = try await another.acquire(stage.name, ttl: .seconds(50))
-                        stage.runtime.jump(.seconds(51))
+                        stage.runtime.clock.advance(by: .seconds(51))
                         #expect(!lease.isValid)
                         #expect(throws: LockError.self) { try lease.checkValid() }
                         #expect(next.token > lease.token)
@@ -61,7 +61,7 @@ import Testing
             for node in 0..<5 { stage.link(node).hold(replies: true) }
             let attempt = Task { try await stage.locks.acquire(stage.name, ttl: .seconds(20)) }
             try await eventually { try await stage.witness.owners(stage.name).allSatisfy { $0 != nil } }
-            stage.runtime.jump(.seconds(21))
+            stage.runtime.clock.advance(by: .seconds(21))
             for node in 0..<5 { stage.link(node).heal() }
             let error = await #expect(throws: LockError.self) { try await attempt.value }
             guard case .unavailable = error else {
@@ -76,7 +76,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aShortStandstillIsMadeUpForByTheNextRenewal() async throws {
         try await withFailureStage { stage in
             let isValid = try await stage.locks.withLock(stage.name, ttl: .seconds(50)) { lease in
-                stage.runtime.jump(.seconds(30))
+                stage.runtime.clock.advance(by: .seconds(30))
                 try await eventually { lease.renewals == 1 }
                 return lease.isValid
             }

@@ -42,7 +42,7 @@ struct FailureStage {
     /// Lets the time of the next renewal come, and waits until it is done.
     func renew(_ lease: Lease) async throws {
         let before = lease.renewals
-        runtime.jump(lease.ttl / 3)
+        runtime.clock.advance(by: lease.ttl / 3)
         try await eventually { lease.renewals > before }
     }
 

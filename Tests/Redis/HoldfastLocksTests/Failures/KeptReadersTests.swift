@@ -71,7 +71,7 @@ import Testing
                         let key = stage.locks.keys.owner(stage.name)
                         let end = RedisCommand("ZSCORE", key, RedisArgument(lease.owner))
                         #expect(try await stage.witness.send(2, end).text != nil, "the late grant let it in")
-                        stage.runtime.jump(lease.ttl / 3)
+                        stage.runtime.clock.advance(by: lease.ttl / 3)
                         // Ends with the task, which is cancelled when the lease is lost.
                         try await eventually { lease.renewals > 0 }
                         Issue.record("it was renewed although a writer has had the lock since")

@@ -40,8 +40,8 @@ import Testing
                         let next = try await another.acquire(stage.name, ttl: .seconds(50))
                         #expect(next.token > lease.token)
                         // It cannot be renewed any more, and its time ends.
-                        stage.runtime.jump(.seconds(11))
-                        stage.runtime.jump(.seconds(20))
+                        stage.runtime.clock.advance(by: .seconds(11))
+                        stage.runtime.clock.advance(by: .seconds(20))
                         while !Task.isCancelled { await Task.yield() }
                     }
                 }
@@ -67,7 +67,7 @@ import Testing
                         let between = try await another.acquire(stage.name, ttl: .seconds(50))
                         await another.release(between)
                         try await stage.settle(another)
-                        stage.runtime.jump(.seconds(11))
+                        stage.runtime.clock.advance(by: .seconds(11))
                         while !Task.isCancelled { await Task.yield() }
                     }
                 }

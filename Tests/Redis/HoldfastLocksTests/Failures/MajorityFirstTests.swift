@@ -116,14 +116,14 @@ import Testing
                 try await stage.settle()
                 #expect(try await holders(stage) == [], "silent: \(silent)")
                 // The late are asked again.
-                stage.runtime.jump(.seconds(2))
+                stage.runtime.clock.advance(by: .seconds(2))
             }
         }
     }
 
     @Test(.timeLimit(.minutes(1))) func aNodeThatWasLateIsSparedForAWhile() async throws {
         try await withStage(hedges: true) { stage in
-            stage.runtime.stopClock()
+            stage.runtime.clock.pause()
             let late = preferred(stage)[1]
             stage.link(late).hold(replies: true)
             let attempt = Task { try await stage.locks.acquire(stage.name, ttl: .seconds(50)) }
@@ -133,7 +133,7 @@ import Testing
                 try await stage.locks.nodes[node].client.send(RedisCommand("PING"))
             }
             try await eventually { stage.locks.rounds.deadlines.count == 1 }
-            stage.runtime.jump(stage.locks.rounds.hedgeDelay.current(within: .seconds(50)))
+            stage.runtime.clock.advance(by: stage.locks.rounds.hedgeDelay.current(within: .seconds(50)))
             let first = try await attempt.value
             #expect(first.holders.count == 5)
             await stage.locks.release(first)
@@ -144,7 +144,7 @@ import Testing
             #expect(second.holders.count == 3 && !second.holders.contains(late))
             await stage.locks.release(second)
             stage.link(late).heal()
-            stage.runtime.jump(.seconds(2))
+            stage.runtime.clock.advance(by: .seconds(2))
             #expect(stage.locks.nodes[late].isPrompt(at: stage.runtime.now))
             let third = try await stage.locks.acquire(stage.name, ttl: .seconds(50))
             #expect(third.token > second.token)

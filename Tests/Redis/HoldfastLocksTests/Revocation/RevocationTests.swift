@@ -39,7 +39,7 @@ import Testing
             #expect(try await stage.locks.revoke(stage.name).count == 1)
             stage.link(0).heal()
             try await eventually { stage.locks.votingNodes == 3 }
-            stage.runtime.jump(.seconds(20))
+            stage.runtime.clock.advance(by: .seconds(20))
             await LeaseRenewer(stage.locks, lease, holdAtMost: nil).run()
             #expect(!lease.isValid && lease.renewals == 0)
         }

@@ -49,7 +49,7 @@ import Testing
                     try await other.expectLine(1, for: stage.name)
                     let rounds = stage.locks.acquisitionRounds
                     // The time in the line does not count as holding the lock.
-                    stage.runtime.jump(.seconds(21))
+                    stage.runtime.clock.advance(by: .seconds(21))
                     await other.release(held)
                     isHandedOver = try await waiter
                     if isHandedOver { #expect(stage.locks.acquisitionRounds == rounds) }
@@ -170,7 +170,7 @@ import Testing
             let standing = try #require(locks.standingRequest(for: request))
             let handOver = TurnReports.HandOver(token: FencingToken(rawValue: 2), storing: [0, 1])
             func accept() -> Lease? { locks.accept(handOver, of: standing, with: ticket, for: request) }
-            stage.runtime.jump(.seconds(1))
+            stage.runtime.clock.advance(by: .seconds(1))
             // No node holds these leases, so the nodes refuse the extension.
             let (lease, late) = (try #require(accept()), try #require(accept()))
             try await eventually { locks.rounds.dispatcher.waiting == 0 }
@@ -182,7 +182,7 @@ import Testing
             #expect(lease.validUntil == provisional && lease.holders == [0, 1])
             receiver.receive(.answer(code: .done, value: 0), phase: 0, from: 1)
             #expect(lease.validUntil == Validity(start: now, ttl: ttl).until)
-            stage.runtime.jump(lifetime)
+            stage.runtime.clock.advance(by: lifetime)
             late.extendProvisional(to: Validity(start: stage.runtime.now, ttl: ttl))
             #expect(!late.isValid && accept() == nil)
         }

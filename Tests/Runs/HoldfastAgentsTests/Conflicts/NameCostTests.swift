@@ -10,7 +10,7 @@ import Testing
     /// to the same nodes. The first steps also load scripts, so the cheapest step counts.
     private func cost(of names: SharedNames) async throws -> (store: Int?, nodes: Int?) {
         let counts = Log<(store: Int, nodes: Int)>()
-        let clock = PausableClock()
+        let clock = ManualClock(isRunning: true)
         try await Accounts.with(runtime: clock) { bank in
             let set = bank.set(.idempotent, names) { _ in
                 let nodes = bank.locks.nodes.map { Int($0.client.writeCounters.commands) }.reduce(0, +)

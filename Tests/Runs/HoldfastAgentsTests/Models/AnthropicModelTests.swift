@@ -217,7 +217,7 @@ import Testing
             PlayedServer.streams(begun + [overloaded]), PlayedServer.streams(Self.stream),
             PlayedServer.streams(begun + [wrong]),
         ]) { url, client, log in
-            let runtime = RecordingRuntime(skipping: .seconds(100))
+            let runtime = ManualClock(skipping: .seconds(100), randomBits: .max)
             let model = AnthropicModel(name: "claude", baseURL: url, client: client, runtime: runtime)
             let retries = CallLog()
             var request = ModelRequest(messages: Self.question)

@@ -309,7 +309,7 @@ import Testing
             PlayedServer.sends(400, wrong), PlayedServer.streams([wrong]),
             PlayedServer.sends(200, #"{"choices":[{"message":{"content":"4"},"finish_reason":"stop"}]}"#),
         ]) { url, client, _ in
-            let runtime = RecordingRuntime(skipping: .seconds(100))
+            let runtime = ManualClock(skipping: .seconds(100), randomBits: .max)
             let model = OpenAIModel(name: "m", baseURL: url, client: client, runtime: runtime)
             let response = try await model.complete(ModelRequest(messages: [.user("go")]))
             #expect(response.text == "4")
@@ -337,7 +337,7 @@ import Testing
             PlayedServer.sends(429, #"[{"error":{"message":"later","details":[{},{"retryDelay":"39s"}]}}]"#),
             PlayedServer.sends(200, #"{"choices":[{"message":{"content":"4"},"finish_reason":"stop"}]}"#),
         ]) { url, client, log in
-            let (runtime, waits) = (RecordingRuntime(skipping: .seconds(100)), CallLog())
+            let (runtime, waits) = (ManualClock(skipping: .seconds(100), randomBits: .max), CallLog())
             var request = ModelRequest(messages: [.user("a"), .assistant(text: "b", calls: []), .user("c")])
             request.onRetry = { waits.add("\($0.wait)") }
             _ = try await OpenAIModel(name: "m", baseURL: url, client: client, runtime: runtime).complete(request)

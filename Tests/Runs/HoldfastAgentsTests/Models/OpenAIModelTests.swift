@@ -16,7 +16,7 @@ import Testing
 
     /// Runs `body` with a model whose server answers the tries with `answers`, one after the other.
     private func play(
-        streams: Bool = false, runtime: RecordingRuntime = RecordingRuntime(skipping: .seconds(100)),
+        streams: Bool = false, runtime: ManualClock = ManualClock(skipping: .seconds(100), randomBits: .max),
         apiKey: APIKey? = nil, retry: RetryPolicy = RetryPolicy(),
         _ answers: [@Sendable (LocalRequest, LocalResponder) async throws -> Void],
         _ body: @Sendable (OpenAIModel, CallLog) async throws -> Void
@@ -165,7 +165,8 @@ import Testing
     }
 
     @Test func retryAfterIsObeyedInSecondsAndAsADateAndCapped() async throws {
-        let runtime = RecordingRuntime(skipping: .seconds(100))
+        let date = WallTime(microseconds: 784_111_770_000_000)  // 1994-11-06 08:49:30
+        let runtime = ManualClock(date: date, skipping: .seconds(100), randomBits: .max)
         try await play(
             runtime: runtime,
             [
@@ -184,7 +185,7 @@ import Testing
 
     @Test(arguments: [408, 409, 429, 498, 500, 502, 503, 529])
     func retriesAreBoundedAndJittered(_ status: Int) async throws {
-        let runtime = RecordingRuntime(skipping: .seconds(100))
+        let runtime = ManualClock(skipping: .seconds(100), randomBits: .max)
         let answers = Array(repeating: Self.sends(status, #"{"error":{"message":"later"}}"#), count: 9)
         try await play(runtime: runtime, retry: RetryPolicy(attempts: 3, base: .seconds(1)), answers) { model, log in
             let error = try await failure(model)
@@ -213,7 +214,7 @@ import Testing
     }
 
     @Test func aConnectionThatIsCutBeforeTheAnswerIsTriedAgain() async throws {
-        let runtime = RecordingRuntime(skipping: .seconds(100))
+        let runtime = ManualClock(skipping: .seconds(100), randomBits: .max)
         try await play(
             runtime: runtime, [{ _, responder in try await responder.cut() }, Self.sends(200, Self.answer)]
         ) { model, log in
@@ -345,7 +346,7 @@ import Testing
         }
         let limited = Gate()
         try await play(
-            runtime: RecordingRuntime(skipping: .zero),
+            runtime: ManualClock(skipping: .zero, randomBits: .max),
             [
                 { _, responder in
                     try await responder.answer(429, [("retry-after", "50")])

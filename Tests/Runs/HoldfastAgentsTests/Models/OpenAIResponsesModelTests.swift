@@ -169,7 +169,7 @@ import Testing
             PlayedServer.streams([Self.event("error", ["code": "rate_limit_exceeded", "message": "slow down"])]),
             PlayedServer.streams(Self.stream),
         ]) { url, client, log in
-            let runtime = RecordingRuntime(skipping: .seconds(100))
+            let runtime = ManualClock(skipping: .seconds(100), randomBits: .max)
             let model = OpenAIResponsesModel(name: "gpt", baseURL: url, client: client, runtime: runtime)
             let response = try await model.complete(ModelRequest(messages: Self.question))
             #expect(response.calls.count == 1 && log.all.count == 5)
@@ -189,7 +189,7 @@ import Testing
             PlayedServer.streams([Self.event("error", ["code": "server_is_overloaded"])]),
             PlayedServer.streams(Self.stream),
         ]) { url, client, _ in
-            let (runtime, retries) = (RecordingRuntime(skipping: .seconds(100)), CallLog())
+            let (runtime, retries) = (ManualClock(skipping: .seconds(100), randomBits: .max), CallLog())
             let model = OpenAIResponsesModel(name: "gpt", baseURL: url, client: client, runtime: runtime)
             var request = ModelRequest(messages: Self.question)
             request.onRetry = { retries.add("\($0.error), \($0.wait)") }
