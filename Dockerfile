@@ -26,7 +26,6 @@ COPY Benchmarks Benchmarks
 COPY Examples Examples
 COPY Tests Tests
 COPY chaos chaos
-COPY clients/python/src/holdfast_agents/postgres clients/python/src/holdfast_agents/postgres
 RUN swift build --configuration release --product holdfast
 COPY LICENSE ./
 COPY clients/python/src clients/python/src
@@ -57,8 +56,6 @@ USER root
 RUN apt-get update && apt-get install --yes --no-install-recommends python3-venv && rm -rf /var/lib/apt/lists/* \
     && install --directory --owner=holdfast --group=holdfast /home/holdfast/bank
 COPY clients/python /src/clients/python
-# The package's version is a link to this file.
-COPY Sources/Hosts/HoldfastCommands/VERSION /src/Sources/Hosts/HoldfastCommands/VERSION
 COPY Examples/chat /opt/chat
 RUN python3 -m venv /opt/venv \
     && /opt/venv/bin/pip install --no-cache-dir /src/clients/python --requirement /opt/chat/requirements.txt

@@ -1,1 +1,3 @@
-venv.sh
+#!/usr/bin/env bash
+# Earlier releases had this name for the command.
+exec "$(dirname "$0")/venv.sh" celery

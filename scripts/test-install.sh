@@ -23,7 +23,7 @@ cp clients/python/README.md "$given/package-readme.md"
 python3 -m pip --quiet --disable-pip-version-check download --dest "$given/wheels" pytest hatchling \
     redis psycopg async-timeout typing-extensions
 git init --quiet "$given/repository"
-git ls-files -z --cached --others --exclude-standard clients/python Sources/Hosts/HoldfastCommands/VERSION |
+git ls-files -z --cached --others --exclude-standard clients/python |
     xargs -0 cp --parents --no-dereference --target-directory "$given/repository"
 git -C "$given/repository" add .
 git -C "$given/repository" -c user.name=Test -c user.email=test@example.com commit --quiet --no-gpg-sign --message Add

@@ -5,9 +5,6 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 install=scripts/python-packages.sh
 
-# Earlier releases had a script NAME-venv.sh for each, which is now a link to this one.
-if [[ "$0" == *-venv.sh ]]; then set -- "$(basename "$0" -venv.sh)"; fi
-
 for name in "${@:-}"; do
     case "$name" in
         python)

@@ -1,6 +1,6 @@
 """The same blows to workers of Python's rq and to ours, in one table: compare_rq.py JOB-WORKER VENV…
 
-JOB-WORKER is the program of Tests/Support/job-worker; every VENV holds an rq (scripts/rq-venv.sh). All runs go side by side, each
+JOB-WORKER is the program of Tests/Support/job-worker; every VENV holds an rq (scripts/venv.sh rq). All runs go side by side, each
 on a redis-server of its own, and end when every job is over, or after 150 s.
 """
 import json
