@@ -121,24 +121,28 @@ let package = Package(
     package.targets += targets
 }
 
+// A group of Sources imports only the groups before it in this file, which TidyTests checks. A module is a product,
+// keeps a dependency optional, or holds rules without effects. A comment gives the reason for each other one.
 add(
     "Sources/Base",
     [
-        .target(name: "CHiredis", linkerSettings: [.linkedLibrary("hiredis")]),
         .target(name: "CCurl", linkerSettings: [.linkedLibrary("curl")]),
         .target(name: "COpenSSL", linkerSettings: [.linkedLibrary("crypto")]),
         .target(name: "CProcess"),
-        .target(name: "CRabbitMQ", linkerSettings: [.linkedLibrary("rabbitmq"), .linkedLibrary("ssl")]),
         .target(name: "CZlib", linkerSettings: [.linkedLibrary("z")]),
         module("HoldfastRuntime"),
         module("HoldfastJSON", ["HoldfastRuntime"]),
+        // The rules of runs need these names without the client of Redis.
         module("HoldfastValues", ["HoldfastRuntime"]),
-        module("HoldfastCalendar", ["HoldfastValues"]),
-        module("HoldfastDigest", ["COpenSSL"]),
-        module("HoldfastEncryption", ["COpenSSL", "HoldfastDigest", "HoldfastRuntime"]),
+        // A program with only a lock does not link libcrypto.
+        module("HoldfastCrypto", ["COpenSSL", "HoldfastRuntime"]),
+        // Only users of the trait `Full` fetch Yams.
         module("HoldfastYAML", [yams]),
+        // A program with only a lock does not compile this.
         module("HoldfastProcess", ["CProcess", "HoldfastRuntime"]),
+        // Our programs share this, and users of the libraries do not compile it.
         module("HoldfastTerminal", ["HoldfastProcess", "HoldfastRuntime", log]),
+        // It loads libpq, which locks and jobs do not need.
         module("HoldfastPostgres", ["HoldfastRuntime"]),
         module("HoldfastHTTP", ["CCurl", "HoldfastRuntime", deque]),
         module("HoldfastMetrics", [metrics, httpTypes, hummingbird, log, nioCore]),
@@ -148,46 +152,60 @@ add(
 add(
     "Sources/Redis",
     [
+        .target(name: "CHiredis", linkerSettings: [.linkedLibrary("hiredis")]),
         module(
             "HoldfastRedis",
             ["CHiredis", "HoldfastRuntime", "HoldfastValues", log, nioCore, nioPosix, nioTLS, deque]),
         module("HoldfastRedisTLS", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", nioCore, nioSSL]),
+        // Chaos starts servers too, and `make demo` would otherwise compile the connection and the test kit.
+        module("HoldfastCluster", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime"]),
+    ])
+
+add(
+    "Sources/Locks",
+    [
         module("HoldfastLocks", ["HoldfastRedis", "HoldfastRuntime", "HoldfastValues", log, deque, metrics, tracing]),
         module("HoldfastFencing", ["HoldfastLocks", "HoldfastRedis", "HoldfastRuntime"]),
         module(
             "HoldfastResources",
-            ["HoldfastDigest", "HoldfastFencing", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", nioPosix]),
+            ["HoldfastCrypto", "HoldfastFencing", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", nioPosix]),
         module("HoldfastConformance", ["HoldfastLocks", "HoldfastResources"]),
-        module("HoldfastSQLite", ["HoldfastDigest", "HoldfastLocks", "HoldfastResources", "HoldfastRuntime", sqlite]),
+        module("HoldfastSQLite", ["HoldfastCrypto", "HoldfastLocks", "HoldfastResources", "HoldfastRuntime", sqlite]),
         module("HoldfastHTTPResource", ["HoldfastHTTP", "HoldfastLocks", "HoldfastResources"]),
         module(
             "HoldfastHummingbird",
             [
-                "HoldfastDigest", "HoldfastLocks", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", httpTypes,
+                "HoldfastCrypto", "HoldfastLocks", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", httpTypes,
                 hummingbird, nioCore,
             ]),
+    ])
+
+add(
+    "Sources/Jobs",
+    [
+        // HoldfastJobs of 0.7.0 exports this module, so its name is released.
         module("HoldfastJobSchema", ["HoldfastRedis"]),
         module(
             "HoldfastJobs",
             [
-                "CZlib", "HoldfastCalendar", "HoldfastDigest", "HoldfastEncryption", "HoldfastHTTP", "HoldfastJSON",
-                "HoldfastJobSchema",
-                "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", deque, log, metrics, tracing,
+                "CZlib", "HoldfastCrypto", "HoldfastHTTP", "HoldfastJSON", "HoldfastJobSchema", "HoldfastLocks",
+                "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", deque, log, metrics, tracing,
             ]),
         module("HoldfastPrograms", ["HoldfastJSON", "HoldfastJobs", "HoldfastProcess", "HoldfastRuntime"]),
         module("HoldfastServices", ["HoldfastJobs", "HoldfastLocks", "HoldfastRedis", serviceLifecycle]),
-        module("HoldfastCluster", ["HoldfastProcess", "HoldfastRedis", "HoldfastRuntime"]),
     ])
 
 add(
     "Sources/Runs",
     [
-        module("HoldfastRunCore", ["HoldfastDigest", "HoldfastJSON", "HoldfastRuntime", "HoldfastValues"]),
+        module("HoldfastRunCore", ["HoldfastCrypto", "HoldfastJSON", "HoldfastRuntime", "HoldfastValues"]),
+        // It compiles beside the store, which shortens the first build.
         module("HoldfastModels", ["HoldfastHTTP", "HoldfastRunCore", "HoldfastRuntime", log, metrics, tracing]),
+        // HoldfastAgents exports the store and the archive, so their names are released.
         module(
             "HoldfastRunStore",
             [
-                "HoldfastEncryption", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
+                "HoldfastCrypto", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastRunCore", "HoldfastRuntime", "HoldfastValues", log, tracing,
             ]),
         module(
@@ -204,12 +222,15 @@ add(
             ]),
         module(
             "HoldfastWorkflows",
-            ["HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime"]),
+            [
+                "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastResources",
+                "HoldfastRuntime", "HoldfastValues",
+            ]),
         module("HoldfastCompatibility", ["HoldfastAgents"]),
         module(
             "HoldfastConnection",
             [
-                "HoldfastAgents", "HoldfastCluster", "HoldfastEncryption", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastAgents", "HoldfastCluster", "HoldfastCrypto", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime",
             ]),
         module(
@@ -224,42 +245,49 @@ add(
                 "COpenSSL", "HoldfastAgents", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
                 "HoldfastRuntime", "HoldfastWorkflows", nioCore,
             ]),
+        module(
+            "HoldfastTransactions",
+            [
+                "HoldfastAgents", "HoldfastCrypto", "HoldfastPostgres", "HoldfastRedis", "HoldfastRuntime",
+                "HoldfastWorkflows", log,
+            ], resources: [.embedInCode("holdfast.sql")]),
     ])
 
 add(
-    "Sources/Hosts",
+    "Sources/Bridge",
     [
+        // Agent files and the commands share it, and users of the Swift libraries do not compile it.
         module(
             "HoldfastBridge",
             [
                 "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastResources", "HoldfastRuntime", "HoldfastValues", "HoldfastWorkflows",
             ]),
-        module(
-            "HoldfastTransactions",
-            [
-                "HoldfastAgents", "HoldfastBridge", "HoldfastDigest", "HoldfastPostgres", "HoldfastRedis",
-                "HoldfastRuntime", "HoldfastWorkflows", log,
-            ], resources: [.embedInCode("holdfast.sql")]),
+    ])
+
+add(
+    "Sources/Integrations",
+    [
+        .target(name: "CRabbitMQ", linkerSettings: [.linkedLibrary("rabbitmq"), .linkedLibrary("ssl")]),
         module(
             "HoldfastCelery",
             [
-                "CRabbitMQ", "HoldfastAgents", "HoldfastDigest", "HoldfastHTTP", "HoldfastRedis", "HoldfastRedisTLS",
+                "CRabbitMQ", "HoldfastAgents", "HoldfastCrypto", "HoldfastHTTP", "HoldfastRedis", "HoldfastRedisTLS",
                 "HoldfastRuntime",
             ]),
         module(
             "HoldfastAgentFiles",
             [
-                "HoldfastAgents", "HoldfastBridge",
-                "HoldfastCelery", "HoldfastDocuments", "HoldfastHTTP", "HoldfastJobs",
-                "HoldfastLocks", "HoldfastMCP", "HoldfastPostgres", "HoldfastPrograms", "HoldfastProcess",
-                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastYAML",
+                "HoldfastAgents", "HoldfastBridge", "HoldfastCelery", "HoldfastDocuments", "HoldfastHTTP",
+                "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastPostgres", "HoldfastProcess",
+                "HoldfastPrograms", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
+                "HoldfastYAML",
             ]),
         module(
             "HoldfastDocuments",
             [
-                "CZlib", "HoldfastAgents", "HoldfastDigest", "HoldfastEncryption", "HoldfastHTTP", "HoldfastJobs",
-                "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", sqlite,
+                "CZlib", "HoldfastAgents", "HoldfastCrypto", "HoldfastHTTP", "HoldfastJobs", "HoldfastPostgres",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", sqlite,
             ]),
         module(
             "HoldfastMCP",
@@ -267,10 +295,55 @@ add(
                 "HoldfastAgents", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastResources", "HoldfastRunStore", "HoldfastRuntime",
             ]),
+    ])
+
+add(
+    "Sources/Proof",
+    [
+        // `holdfast bench` and `holdfast-bench` share it, and `make demo` does not compile it.
+        module(
+            "HoldfastMeasurement",
+            [
+                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", "HoldfastWorkflows",
+                histogram, log,
+            ]),
+        module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
+        // `make demo` compiles this without the command line.
+        module(
+            "HoldfastChaos",
+            [
+                "HoldfastAgents", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime",
+                "HoldfastTerminal", "HoldfastYAML", log, nioCore, nioPosix, algorithms, histogram,
+            ],
+            resources: [
+                .embedInCode("Aiming/Python/holdfast_probe.py"), .embedInCode("Aiming/Python/sitecustomize.py"),
+            ]),
+        module(
+            "HoldfastRaces",
+            [
+                "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastLocks", "HoldfastPostgres",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", nioCore, nioPosix,
+            ]),
+        // Inside chaos it would make `make demo` compile agent files, and inside the races their users.
+        module(
+            "HoldfastCrashTesting",
+            [
+                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastHTTP", "HoldfastHistory",
+                "HoldfastProcess", "HoldfastRaces", "HoldfastRuntime", "HoldfastTerminal", "HoldfastYAML", nioCore,
+                nioHTTP1, nioPosix,
+            ]),
+        program("HoldfastDemo", ["HoldfastChaos", "HoldfastProcess", "HoldfastTerminal"]),
+    ])
+
+add(
+    "Sources/Hosts",
+    [
         module(
             "HoldfastGateway",
             [
-                "HoldfastAgents", "HoldfastDigest", "HoldfastDocuments", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP",
+                "HoldfastAgents", "HoldfastCrypto", "HoldfastDocuments", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP",
                 "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastValues", httpTypes, hummingbird,
                 hummingbirdCore, log, metrics, nioCore, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioWebSocket,
                 serviceLifecycle,
@@ -280,62 +353,17 @@ add(
                 .embedInCode("Dashboard/Assets/dashboard.svg"),
             ]),
         module(
-            "HoldfastDoctor",
-            [
-                "HoldfastAgents", "HoldfastConnection", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal",
-            ]),
-        module("HoldfastRunReport", ["HoldfastAgents", "HoldfastProcess", "HoldfastRuntime", "HoldfastTerminal"]),
-        module(
             "HoldfastCommands",
             [
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastBridge", "HoldfastChaos", "HoldfastCluster",
-                "HoldfastConnection", "HoldfastCrashTesting", "HoldfastDocuments", "HoldfastEncryption",
-                "HoldfastGateway", "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastDoctor", "HoldfastMCP", "HoldfastMeasurement", "HoldfastRaces", "HoldfastRunReport",
-                "HoldfastMetrics", "HoldfastPostgres", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
-                "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastTerminal", "HoldfastTraces",
-                "HoldfastValues", arguments, log, metrics, nioCore, nioPosix, tracing,
+                "HoldfastConnection", "HoldfastCrashTesting", "HoldfastCrypto", "HoldfastDocuments", "HoldfastGateway",
+                "HoldfastHTTP", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP",
+                "HoldfastMeasurement", "HoldfastMetrics", "HoldfastPostgres", "HoldfastProcess", "HoldfastPrograms",
+                "HoldfastRaces", "HoldfastRedis", "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime",
+                "HoldfastTerminal", "HoldfastTraces", "HoldfastValues", "HoldfastWorkflows", arguments, log, metrics,
+                nioCore, nioPosix, tracing,
             ], resources: [.embedInCode("VERSION")]),
         program("HoldfastMain", ["HoldfastCommands"]),
-    ])
-
-add(
-    "Sources/Proof",
-    [
-        module(
-            "HoldfastMeasurement",
-            [
-                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", "HoldfastWorkflows",
-                histogram, log,
-            ]),
-        module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
-        module(
-            "HoldfastAiming", ["HoldfastHistory", "HoldfastProcess", "HoldfastRuntime"],
-            resources: [.embedInCode("Python/holdfast_probe.py"), .embedInCode("Python/sitecustomize.py")]),
-        module(
-            "HoldfastChaos",
-            [
-                "HoldfastAgents", "HoldfastAiming", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs",
-                "HoldfastLocks", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources",
-                "HoldfastRuntime", "HoldfastYAML", log, nioCore, nioPosix,
-                algorithms, histogram, "HoldfastTerminal",
-            ]),
-        module(
-            "HoldfastRaces",
-            [
-                "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastLocks", "HoldfastPostgres",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", nioCore, nioPosix,
-            ]),
-        module(
-            "HoldfastCrashTesting",
-            [
-                "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastHTTP", "HoldfastHistory",
-                "HoldfastProcess", "HoldfastRaces", "HoldfastRuntime", "HoldfastTerminal", "HoldfastYAML", nioCore,
-                nioHTTP1, nioPosix,
-            ]),
-        program("HoldfastDemo", ["HoldfastChaos", "HoldfastProcess", "HoldfastTerminal"]),
     ])
 
 add(
@@ -447,8 +475,8 @@ add(
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastCelery", "HoldfastChaos", "HoldfastCommands",
                 "HoldfastConnection", "HoldfastCrashTesting", "HoldfastDocuments", "HoldfastGateway", "HoldfastHTTP",
                 "HoldfastHistory", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastModels", "HoldfastProcess",
-                "HoldfastCalendar", "HoldfastPrograms",
-                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces", "HoldfastValues",
+                "HoldfastPrograms", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastTraces",
+                "HoldfastValues",
             ]),
     ])
 
@@ -458,8 +486,7 @@ add(
         tests("HoldfastRuntimeTests", ["HoldfastRuntime"]),
         tests("HoldfastJSONTests", ["HoldfastJSON", "HoldfastRuntime"]),
         tests("HoldfastYAMLTests", ["HoldfastYAML"]),
-        tests("HoldfastDigestTests", ["HoldfastDigest"]),
-        tests("HoldfastEncryptionTests", ["HoldfastEncryption"]),
+        tests("HoldfastCryptoTests", ["HoldfastCrypto"]),
         tests("HoldfastProcessTests", ["HoldfastProcess", "HoldfastRuntime", "holdfast-fixture", "TestWorld"]),
         tests("HoldfastMetricsTests", ["HoldfastMetrics", "HoldfastHTTP", metrics]),
         tests(
@@ -484,6 +511,17 @@ add(
             ]),
         tests("HoldfastRedisTLSTests", ["HoldfastRedis", "HoldfastRedisTLS", "RedisFixture", "TestWorld"]),
         tests(
+            "HoldfastClusterTests",
+            [
+                "HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "holdfast-fixture", yams,
+                "TestWorld",
+            ]),
+    ])
+
+add(
+    "Tests/Locks",
+    [
+        tests(
             "HoldfastLocksTests",
             [
                 "HoldfastCluster", "HoldfastLocks", "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", "LockFaults",
@@ -492,7 +530,7 @@ add(
         tests(
             "HoldfastResourcesTests",
             [
-                "HoldfastCluster", "HoldfastConformance", "HoldfastDigest", "HoldfastFencing", "HoldfastLocks",
+                "HoldfastCluster", "HoldfastConformance", "HoldfastCrypto", "HoldfastFencing", "HoldfastLocks",
                 "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "TestWorld",
             ]),
         tests(
@@ -508,25 +546,23 @@ add(
                 "HoldfastLocks", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastSQLite",
                 "LocalHTTPServer", httpTypes, hummingbird, log, nioCore, "TestWorld",
             ]),
+    ])
+
+add(
+    "Tests/Jobs",
+    [
         tests(
             "HoldfastJobsTests",
             [
                 "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastRuntime", "HoldfastValues", "JobFaults", "LocalHTTPServer", "LockFaults", "PythonEnvironment",
-                "HoldfastCalendar", "RedisFixture",
-                "TestWorld", "job-worker", log, metrics, metricsTestKit, tracing, inMemoryTracing,
+                "RedisFixture", "TestWorld", "job-worker", log, metrics, metricsTestKit, tracing, inMemoryTracing,
             ]),
         tests(
             "HoldfastProgramsTests",
             [
                 "HoldfastPrograms", "HoldfastCluster", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastRuntime", "TestWorld",
-            ]),
-        tests(
-            "HoldfastClusterTests",
-            [
-                "HoldfastCluster", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "holdfast-fixture", yams,
-                "TestWorld",
             ]),
         tests(
             "HoldfastServicesTests",
@@ -561,20 +597,6 @@ add(
                 "HoldfastRunCore", "HoldfastRunStore", "HoldfastRuntime", "HoldfastTesting", "HoldfastWorkflows",
                 "LocalHTTPServer", "LockFaults", "RedisFixture", "TestWorld", "agent-worker",
             ]),
-    ])
-
-add(
-    "Tests/Hosts",
-    [
-        tests(
-            "HoldfastGatewayTests",
-            [
-                "HoldfastAgents", "HoldfastCluster", "HoldfastConformance", "HoldfastDocuments", "HoldfastGateway",
-                "HoldfastHTTP", "HoldfastHTTPResource", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastMain",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting",
-                "HoldfastWorkflows", "LocalHTTPServer", "RedisFixture", "TestWorld", httpTypes, log, nioCore, nioHTTP1,
-                nioPosix, nioWebSocket,
-            ]),
         tests(
             "HoldfastTransactionsTests",
             [
@@ -582,6 +604,11 @@ add(
                 "HoldfastRuntime", "HoldfastTesting", "HoldfastTransactions", "HoldfastWorkflows", "TestWorld",
                 "PythonEnvironment", "TransactionFaults", "transaction-worker",
             ]),
+    ])
+
+add(
+    "Tests/Integrations",
+    [
         tests(
             "HoldfastAgentFilesTests",
             [
@@ -596,14 +623,6 @@ add(
                 "HoldfastDocuments", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs",
                 "HoldfastMain", "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime",
                 "LocalHTTPServer", "TestWorld", "DocumentQuestions", "RedisFixture", "HoldfastTesting", sqlite,
-            ]),
-        tests(
-            "HoldfastCommandsTests",
-            [
-                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastCommands", "HoldfastConnection",
-                "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastMain", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows", "LocalHTTPServer",
-                "RedisFixture", "TestWorld", arguments,
             ]),
         tests(
             "HoldfastMCPTests",
@@ -641,6 +660,28 @@ add(
     ])
 
 add(
+    "Tests/Hosts",
+    [
+        tests(
+            "HoldfastGatewayTests",
+            [
+                "HoldfastAgents", "HoldfastCluster", "HoldfastConformance", "HoldfastDocuments", "HoldfastGateway",
+                "HoldfastHTTP", "HoldfastHTTPResource", "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastMain",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting",
+                "HoldfastWorkflows", "LocalHTTPServer", "RedisFixture", "TestWorld", httpTypes, log, nioCore, nioHTTP1,
+                nioPosix, nioWebSocket,
+            ]),
+        tests(
+            "HoldfastCommandsTests",
+            [
+                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastCommands", "HoldfastConnection",
+                "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastMain", "HoldfastProcess", "HoldfastRedis",
+                "HoldfastRedisTLS", "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows", "LocalHTTPServer",
+                "RedisFixture", "TestWorld", arguments,
+            ]),
+    ])
+
+add(
     "Tests/Project",
     [
         tests("TidyTests", []),
@@ -671,8 +712,8 @@ add(
 // These modules wait for people, processes and servers, so optimising them gains nothing that one can feel. It would
 // take minutes at the end of the build, while the other processors are idle.
 let unoptimised: Set<String> = [
-    "HoldfastAgentFiles", "HoldfastChaos", "HoldfastCluster", "HoldfastCommands",
-    "HoldfastCrashTesting", "HoldfastDoctor", "HoldfastMCP", "HoldfastRaces", "HoldfastRunReport",
+    "HoldfastAgentFiles", "HoldfastChaos", "HoldfastCluster", "HoldfastCommands", "HoldfastCrashTesting",
+    "HoldfastMCP", "HoldfastRaces",
 ]
 for target in package.targets where unoptimised.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"], .when(configuration: .release)))

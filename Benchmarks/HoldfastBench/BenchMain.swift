@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import HoldfastCluster
 import HoldfastMeasurement
+import HoldfastProcess
 import Logging
 
 /// Measures the hot paths on servers of its own, each beside the floor or the peer, in one run. For ratios: absolute

@@ -1,6 +1,6 @@
 import Foundation
 package import HoldfastCluster
-import HoldfastEncryption
+import HoldfastCrypto
 import HoldfastPostgres
 import HoldfastProcess
 package import HoldfastRedis

@@ -1,4 +1,4 @@
-import HoldfastEncryption
+import HoldfastCrypto
 public import HoldfastJobs
 import HoldfastRedis
 public import HoldfastRuntime

@@ -1,4 +1,4 @@
-import HoldfastEncryption
+import HoldfastCrypto
 import HoldfastRedis
 import HoldfastRuntime
 

@@ -4,7 +4,7 @@ import Testing
 /// Each rule is shown something bad: a rule that lets it through protects nothing.
 @Suite("Each tidy rule bites")
 struct RuleTests {
-    private func lines(_ rule: Rule, _ text: String, path: String = "Sources/Redis/HoldfastLocks/Bad.swift") -> [Int] {
+    private func lines(_ rule: Rule, _ text: String, path: String = "Sources/Locks/HoldfastLocks/Bad.swift") -> [Int] {
         rule.findings(in: SourceFile(path: path, text: text)).map(\.line)
     }
 
@@ -63,7 +63,7 @@ struct RuleTests {
     func breaches(_ code: String) {
         #expect(lines(.seam, code) == [1])
         #expect(lines(.seam, code, path: "Sources/Base/HoldfastRuntime/Live.swift") == [])
-        #expect(lines(.seam, code, path: "Tests/Redis/HoldfastLocksTests/Some.swift") == [])
+        #expect(lines(.seam, code, path: "Tests/Locks/HoldfastLocksTests/Some.swift") == [])
     }
 
     @Test(arguments: [

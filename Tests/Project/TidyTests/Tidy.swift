@@ -2,7 +2,7 @@ import Foundation
 
 /// One source file as the rules see it.
 struct SourceFile {
-    /// Path from the repository's root, for example `Sources/Redis/HoldfastLocks/Lease.swift`.
+    /// Path from the repository's root, for example `Sources/Locks/HoldfastLocks/Lease.swift`.
     let path: String
     let lines: [Substring]
     private let text: String

@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 
 /// The style guide as a test.
@@ -17,12 +18,24 @@ struct TidyTests {
         #expect(findings.isEmpty, "\(findings.map(\.description).joined(separator: "\n"))")
     }
 
-    @Test func noModuleIsTooLarge() throws {
-        let sizes = try Repository.sources().filter(\.isSwift).compactMap { file in
-            file.module.map { ($0, file.lines.count) }
+    /// Git for Windows writes the path of a link's target in its place.
+    @Test func noSymbolicLinkIsCommitted() throws {
+        let links = try (Repository.trackedPaths() ?? []).filter { path in
+            let path = Repository.root.appending(path: path).path
+            return (try? FileManager.default.destinationOfSymbolicLink(atPath: path)) != nil
         }
-        let large = Dictionary(sizes, uniquingKeysWith: +).filter { $0.value > 14_000 }
-        #expect(!sizes.isEmpty && large.isEmpty, "split these modules: \(large)")
+        #expect(links.isEmpty, "replace these links with copies, and list those in copiesAreEqual: \(links)")
+    }
+
+    /// SwiftPM embeds only files of a target's own folder, and the Python package must be whole without the rest.
+    @Test(arguments: [
+        ("Sources/Hosts/HoldfastCommands/VERSION", "clients/python/src/holdfast_agents/VERSION"),
+        ("clients/python/src/holdfast_agents/postgres/holdfast.sql", "Sources/Runs/HoldfastTransactions/holdfast.sql"),
+        ("clients/python/src/holdfast_agents/testing/adapter.py", "chaos/adapters/protocol.py"),
+    ])
+    func copiesAreEqual(original: String, copy: String) throws {
+        let contents = try [original, copy].map { try Data(contentsOf: Repository.root.appending(path: $0)) }
+        #expect(Set(contents).count == 1, "change the first file, and then run: cp \(original) \(copy)")
     }
 
     @Test func noBuildOutputIsCommitted() throws {

@@ -1,8 +1,7 @@
 import Foundation
-@testable import HoldfastAgents
-import HoldfastCalendar
-@testable import HoldfastJobs
 import HoldfastRuntime
+@testable import HoldfastAgents
+@testable import HoldfastJobs
 
 extension Parser {
     static let jobs = [

@@ -1,7 +1,7 @@
 import ArgumentParser
 import HoldfastAgents
+import HoldfastCrypto
 import HoldfastDocuments
-import HoldfastEncryption
 import HoldfastRuntime
 import HoldfastTerminal
 

@@ -4,7 +4,6 @@ import HoldfastAgentFiles
 import HoldfastAgents
 import HoldfastConnection
 import HoldfastProcess
-import HoldfastRunReport
 
 /// `holdfast agent run`
 struct AgentRun: AsyncParsableCommand {

@@ -1,6 +1,5 @@
 import ArgumentParser
 import HoldfastAgents
-import HoldfastRunReport
 import HoldfastRuntime
 
 /// `holdfast agent list`

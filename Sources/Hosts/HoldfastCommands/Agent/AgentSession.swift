@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastRunReport
 import HoldfastRuntime
 import Synchronization
 

@@ -12,6 +12,7 @@ import HoldfastMetrics
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastWorkflows
 import NIOCore
 import NIOPosix
 

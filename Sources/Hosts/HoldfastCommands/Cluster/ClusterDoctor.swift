@@ -1,9 +1,8 @@
 import ArgumentParser
 import HoldfastAgents
 import HoldfastConnection
-import HoldfastDoctor
 import HoldfastLocks
-import HoldfastMeasurement
+import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
 

@@ -1,6 +1,5 @@
 import ArgumentParser
 import HoldfastCluster
-import HoldfastDoctor
 import HoldfastRedis
 import HoldfastRuntime
 

@@ -1,6 +1,6 @@
 import ArgumentParser
 import HoldfastConnection
-import HoldfastEncryption
+import HoldfastCrypto
 import HoldfastProcess
 import HoldfastRedis
 

@@ -1,5 +1,4 @@
 import HoldfastChaos
-import HoldfastDoctor
 import HoldfastLocks
 import HoldfastRedis
 

@@ -3,7 +3,6 @@ import HoldfastAgentFiles
 import HoldfastAgents
 import HoldfastCrashTesting
 import HoldfastProcess
-import HoldfastRunReport
 
 /// The program that `holdfast verify agent` tests for an agent file: `holdfast agent run`, with stand-ins.
 struct VerifyAgentProcess: AsyncParsableCommand {

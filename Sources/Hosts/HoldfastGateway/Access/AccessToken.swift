@@ -1,5 +1,5 @@
 import HoldfastAgents
-import HoldfastDigest
+import HoldfastCrypto
 public import HoldfastRuntime
 import HoldfastValues
 

@@ -1,6 +1,6 @@
 import HTTPTypes
 import HoldfastAgents
-import HoldfastDigest
+import HoldfastCrypto
 import Hummingbird
 import NIOCore
 

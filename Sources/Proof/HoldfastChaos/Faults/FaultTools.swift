@@ -1,4 +1,3 @@
-import HoldfastAiming
 import HoldfastProcess
 
 /// What a run has prepared for the faults of its scenario; nil: no fault of it needs that.

@@ -1,4 +1,3 @@
-import HoldfastAiming
 import HoldfastHistory
 import HoldfastProcess
 import HoldfastRuntime

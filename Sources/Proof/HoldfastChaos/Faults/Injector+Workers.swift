@@ -1,7 +1,6 @@
-import Synchronization
-import HoldfastAiming
 import HoldfastProcess
 import HoldfastRuntime
+import Synchronization
 
 extension Injector {
     private enum Strike {

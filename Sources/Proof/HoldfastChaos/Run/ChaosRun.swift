@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastAiming
 import HoldfastCluster
 public import HoldfastHistory
 import HoldfastLocks

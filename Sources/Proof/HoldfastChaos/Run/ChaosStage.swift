@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastAiming
 import HoldfastCluster
 import HoldfastHistory
 import HoldfastProcess

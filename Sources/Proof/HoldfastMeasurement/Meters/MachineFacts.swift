@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastProcess
 import HoldfastRuntime
 
 /// The machine and the versions of a measurement. It names no host and no user, because reports are shown to others.

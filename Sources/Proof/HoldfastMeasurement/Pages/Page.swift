@@ -1,4 +1,5 @@
 import HoldfastChaos
+import HoldfastProcess
 import HoldfastRuntime
 
 /// The parts that all pages of benchmarks share. A page needs no other file and no script.

@@ -1,4 +1,5 @@
 import HoldfastChaos
+import HoldfastProcess
 package import HoldfastTerminal
 
 /// The results of a benchmark, in each form that a command offers. Its encoding is what `--json` prints.

@@ -1,5 +1,5 @@
 import Foundation
-import HoldfastDigest
+import HoldfastCrypto
 
 /// A picture or a PDF for a model. Messages and journals contain only its ``marker``.
 public struct ModelAttachment: Sendable, Hashable {

@@ -1,4 +1,4 @@
-import HoldfastDigest
+import HoldfastCrypto
 public import HoldfastValues
 
 /// Names that are derived from the id of a run. The id may contain any character.

@@ -1,4 +1,4 @@
-import HoldfastEncryption
+import HoldfastCrypto
 package import HoldfastRedis
 import HoldfastRuntime
 

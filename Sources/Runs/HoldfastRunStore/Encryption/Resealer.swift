@@ -1,4 +1,4 @@
-package import HoldfastEncryption
+package import HoldfastCrypto
 import HoldfastJobs
 import HoldfastRedis
 import Synchronization

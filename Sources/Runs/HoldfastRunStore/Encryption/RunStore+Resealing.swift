@@ -1,4 +1,4 @@
-import HoldfastEncryption
+import HoldfastCrypto
 import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime

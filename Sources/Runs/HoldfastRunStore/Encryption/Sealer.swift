@@ -1,4 +1,4 @@
-package import HoldfastEncryption
+package import HoldfastCrypto
 package import HoldfastRedis
 
 /// Gives users' data the form in which they are stored. Without keys, that is the clear form.

@@ -1,4 +1,4 @@
-import HoldfastEncryption
+import HoldfastCrypto
 import HoldfastRedis
 
 /// Takes runs out of the memory of threads.

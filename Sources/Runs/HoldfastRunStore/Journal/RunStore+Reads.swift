@@ -1,4 +1,4 @@
-import HoldfastEncryption
+import HoldfastCrypto
 import HoldfastRedis
 
 /// Looks up the reads that a run has from other runs.

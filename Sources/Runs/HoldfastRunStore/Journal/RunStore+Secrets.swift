@@ -1,4 +1,4 @@
-import HoldfastEncryption
+import HoldfastCrypto
 import HoldfastRedis
 
 /// Reads the secrets of runs, and gives runs newer ones.

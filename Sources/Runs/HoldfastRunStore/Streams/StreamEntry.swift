@@ -1,4 +1,4 @@
-import HoldfastEncryption
+import HoldfastCrypto
 
 /// An entry of `P:hf:stream:ID`.
 ///

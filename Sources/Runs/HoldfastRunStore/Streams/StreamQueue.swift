@@ -1,4 +1,4 @@
-import HoldfastEncryption
+import HoldfastCrypto
 import HoldfastRedis
 
 /// The operations of one writer that wait for the next batch; see ``StreamScripts/append``.

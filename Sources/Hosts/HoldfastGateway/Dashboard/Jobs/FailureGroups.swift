@@ -1,4 +1,4 @@
-import HoldfastDigest
+import HoldfastCrypto
 import HoldfastJobs
 
 /// Failed jobs with the same reason. Numbers in it may differ: `no order 7` and `no order 8` are one reason.

@@ -1,5 +1,5 @@
 import HTTPTypes
-import HoldfastDigest
+import HoldfastCrypto
 import HoldfastLocks
 import Hummingbird
 
