@@ -1,8 +1,10 @@
-"""The modules of the package import each other in one direction only."""
+"""The modules of the package import each other in one direction only, and pytest imports none of them by itself."""
 
 import ast
 import graphlib
 import re
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -63,3 +65,15 @@ def test_an_adapter_imports_the_private_names_of_its_framework_in_one_file(adapt
 
     found = [path.name for path in (PACKAGE / adapter).glob("*.py") if has_private_import(path)]
     assert found == ([] if adapter == "web" else ["_private.py"])
+
+
+def test_the_plugin_imports_the_package_only_when_a_test_uses_it(tmp_path):
+    plugin = re.search(r'pytest11]\nholdfast = "(.*)"', (PACKAGE.parents[1] / "pyproject.toml").read_text())[1]
+    (tmp_path / "test_plain.py").write_text(
+        "import sys\n"
+        "def test_plain(): assert 'holdfast_agents' not in sys.modules\n"
+        "def test_with_fixture(holdfast): assert 'holdfast_agents' in sys.modules\n"
+    )
+    command = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "-p", plugin]
+    ended = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    assert "2 passed" in ended.stdout, ended.stdout + ended.stderr
