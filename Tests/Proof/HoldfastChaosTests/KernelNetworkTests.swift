@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import HoldfastProcess
+import TestTags
 import Testing
 
 @testable import HoldfastChaos
@@ -23,11 +24,14 @@ import Testing
         #expect(refusal(own: nil)?.contains("cannot be read") == true)
     }
 
-    private static var canHaveOne: Bool {
-        geteuid() == 0 && (try? Executable.find("nft")) != nil && (try? Executable.find("unshare")) != nil
+    /// The root of a container may lack the right to make a network.
+    @Sendable private static func canHaveOne() async throws -> Bool {
+        var command = Command("unshare", ["--net", "sh", "-c", "ip link set lo up && nft list tables"])
+        (command.output, command.error) = (.null, .null)
+        return try await ChildProcess.start(command).wait().isSuccess
     }
 
-    @Test(.enabled(if: canHaveOne, "it takes root, nft and unshare"), .timeLimit(.minutes(2)))
+    @Test(.enabled("needs nft, and the right to make a network", canHaveOne), .timeLimit(.minutes(2)), .lane(.slow))
     func noTableIsLeftInIt() async throws {
         try await ChaosProgram.withDirectory { directory in
             let script = """
