@@ -6,7 +6,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
-built="$("$swift" build --show-bin-path)"
+built="$(scripts/swift-build.sh --show-bin-path)"
 tools="$("$swift" -print-target-info | sed -nE 's/.*"runtimeResourcePath": "(.*)".*/\1/p')/../../bin"
 site=.build/api-docs
 work="$(mktemp -d)"

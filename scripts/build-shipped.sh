@@ -8,7 +8,6 @@
 # ~/.cache/holdfast by default. If it is empty or cannot be written, the build is in .build/shipped.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-swift="${SWIFT:-swift}"
 if [[ "$*" != package && "${1:-}" != install ]]; then
     sed -n '2,8s/^# \{0,1\}//p' "$0" >&2
     exit 2
@@ -36,5 +35,5 @@ if [[ "$1" == package ]]; then
     scripts/static-libraries.sh "$scratch/static"
     flags+=(-Xlinker -L -Xlinker "$scratch/static/lib")
 fi
-"$swift" build "${flags[@]}" --product holdfast
-"scripts/$1.sh" "$("$swift" build "${flags[@]}" --show-bin-path)/holdfast" "${@:2}"
+scripts/swift-build.sh "${flags[@]}" --product holdfast
+"scripts/$1.sh" "$(scripts/swift-build.sh "${flags[@]}" --show-bin-path)/holdfast" "${@:2}"

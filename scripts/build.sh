@@ -13,10 +13,10 @@ unset PYTHONDONTWRITEBYTECODE PYTHONPYCACHEPREFIX
 
 if [[ -n "${HOLDFAST_BUILD_FLAGS+set}" ]]; then
     read -ra flags <<<"$HOLDFAST_BUILD_FLAGS"
-    exec "$swift" build "${flags[@]}" "$@"
+    exec scripts/swift-build.sh "${flags[@]}" "$@"
 fi
 
-built="$("$swift" build --show-bin-path)"
+built="$(scripts/swift-build.sh --show-bin-path)"
 flags=(--disable-index-store -debug-info-format none)
 # With modules, Clang reads BoringSSL's headers once and not for each of its files.
 flags+=(-Xcxx -fmodules -Xcxx "-fmodules-cache-path=$built/ModuleCache")
@@ -35,10 +35,6 @@ mode="$built/compiler-mode"
 flags+=(-Xswiftc "@$mode")
 mkdir -p "$built"
 
-# This dependency does not exclude its files for CMake, and SwiftPM warns of each in two lines.
-harmless="^warning: 'swift-distributed-tracing': found 1 file(s) which are unhandled"
-build() { { "$swift" build "${flags[@]}" "$@" 2>&1 >&3 | sed --unbuffered "/$harmless/,+1d" >&2; } 3>&1; }
-
 product="$*${HOLDFAST_SUITE:-}"
 was_built="$built/has${product//[^[:alnum:]]/-}"
 # The build of all tests includes every product.
@@ -46,9 +42,10 @@ if [[ ! -e "$was_built" && ! -e "$built/has--build-tests" ]]; then
     echo "-whole-module-optimization -no-emit-module-separately-wmo -disable-batch-mode -num-threads $(nproc)" >"$mode"
     # A later build would trust these records, and link the objects of both kinds together.
     find "$built" -maxdepth 2 -name '*.priors' -delete
-    build "$@" | sed --unbuffered '/^remark: Incremental compilation has been disabled/d'
+    scripts/swift-build.sh "${flags[@]}" "$@" |
+        sed --unbuffered '/^remark: Incremental compilation has been disabled/d'
     touch "$was_built"
 else
     : >"$mode"
-    build "$@"
+    scripts/swift-build.sh "${flags[@]}" "$@"
 fi

@@ -9,7 +9,7 @@
 # and stay in .build/servers. SEED is the first seed. Reports go to .holdfast/failovers. The program must be built.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-holdfast="${HOLDFAST:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
+holdfast="${HOLDFAST:-$(scripts/swift-build.sh --show-bin-path)/holdfast}"
 count="${1:-200}"
 shift || true
 if [[ ! "$count" =~ ^[1-9][0-9]*$ ]]; then

@@ -10,7 +10,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 target="${TARGET:-}" seconds="${SECONDS_EACH:-60}" input="${INPUT:-}"
-swift=("${SWIFT:-swift}" build --configuration release -debug-info-format none --scratch-path .build/fuzz
+swift=(scripts/swift-build.sh --configuration release -debug-info-format none --scratch-path .build/fuzz
     --product parser-fuzzer)
 # libFuzzer handles crashes itself.
 export HOLDFAST_FUZZ=1 SWIFT_BACKTRACE=enable=no

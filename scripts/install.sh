@@ -69,7 +69,15 @@ done
 
 put 644 LICENSE share/doc/holdfast/LICENSE
 # The versions and licences of the packages that are linked into the program.
-scratch="$(dirname "$program")/../.."
+scratch="$(dirname "$program")"
+# The depth of the program depends on SwiftPM's build system.
+until [[ -e "$scratch/workspace-state.json" ]]; do
+    if [[ "$scratch" == / ]]; then
+        echo "install: $program lies in no build folder of SwiftPM, which has the licences of its packages" >&2
+        exit 1
+    fi
+    scratch="$(dirname "$scratch")"
+done
 {
     "${SWIFT:-swift}" --version 2>/dev/null | sed -n 's/^.*Swift version \([^ ]*\).*/Built with: Swift \1/p' || true
     python3 packaging/dependencies.py <"$scratch/workspace-state.json"

@@ -6,7 +6,7 @@
 #   scripts/other-agents.sh [crashes|races] [SYSTEM …]
 set -euo pipefail
 cd "$(dirname "$0")/.."
-holdfast="${HOLDFAST:-$(swift build --show-bin-path)/holdfast}"
+holdfast="${HOLDFAST:-$(scripts/swift-build.sh --show-bin-path)/holdfast}"
 work="${HOLDFAST_OTHER_AGENTS:-$PWD/.build/other-agents}"
 
 scripts/python-packages.sh "$work/python" openai-agents==0.28.0 openai==3.76.1 langgraph==1.3.4 langchain==1.7.1 \

@@ -56,7 +56,7 @@ if (($# == 0)); then
     done
 fi
 
-tests="$("${SWIFT:-swift}" build --show-bin-path)/holdfastPackageTests.xctest"
+tests="$(scripts/swift-build.sh --show-bin-path)/holdfastPackageTests.xctest"
 output="$(mktemp -d)"
 trap 'rm -rf "$output"' EXIT
 

@@ -8,7 +8,7 @@ if ! hash micromamba; then
     echo "test-pythons: install micromamba, which fetches the versions of Python" >&2
     exit 1
 fi
-HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$("${SWIFT:-swift}" build --show-bin-path)/holdfast}"
+HOLDFAST_PROGRAM="${HOLDFAST_PROGRAM:-$(scripts/swift-build.sh --show-bin-path)/holdfast}"
 export HOLDFAST_PROGRAM PYTHONPATH="$PWD/clients/python/src"
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=''
 oldest="$(sed -n 's/^requires-python = ">=\(.*\)"/\1/p' clients/python/pyproject.toml)"

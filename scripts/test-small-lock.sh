@@ -14,7 +14,7 @@ sed -n '/^\/\/ swift-tools-version/,/^)$/p' docs/swift/locks-alone.md |
     sed "s|https://git.example.com/|file://$work/|" >"$work/chairs/Package.swift"
 sed -n '/^import HoldfastFencing/,/^await store.close/p' docs/swift/locks-alone.md \
     >"$work/chairs/Sources/Chairs/main.swift"
-"${SWIFT:-swift}" build --package-path "$work/chairs" --product Chairs
+scripts/swift-build.sh --package-path "$work/chairs" --product Chairs
 built="$work/chairs/.build/debug"
 
 expect() { # what it is, the right text, the found one
