@@ -3,6 +3,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 SWIFT ?= swift
+SWIFT_BUILD := scripts/swift-build.sh
 # Of make bench.
 SUBJECT ?= swift
 SECONDS_EACH ?= 2
@@ -19,12 +20,12 @@ NAME = Chairs
 PREFIX ?= /usr/local
 DESTDIR ?=
 # Of make test-release. test-install makes the packages.
-PARTS ?= test-slow test-upgrade test-pythons test-frameworks other-locks test-service test-small-lock \
+PARTS ?= test-slow test-pythons test-frameworks other-locks test-service test-small-lock \
 	test-costs test-install test-docker
 # `make` lists these.
 EVERYDAY := demo build check test-core test-quick test test-python format docs bench package clean targets
 # Of make test-quick: the beginnings of the names of its tests.
-QUICK := TidyTests ParserTests Holdfast(Digest|History|JSON|Metrics|RunCore|Runtime|YAML)Tests HoldfastTests \
+QUICK := TidyTests ParserTests Holdfast(Crypto|History|JSON|Metrics|RunCore|Runtime|YAML)Tests HoldfastTests \
 	Holdfast(Agents|AgentFiles|Workflows)Tests\.GuideTests HoldfastAgentsTests\.RunStoreTests \
 	HoldfastJobsTests\.(Completion|Queue|Script|Take)Tests HoldfastLocksTests\.(LockNode|SharedLock)Tests \
 	HoldfastResourcesTests\.(Ledger|RedisResource)Tests HoldfastGatewayTests\.GatewayRunsTests
@@ -48,8 +49,8 @@ setup: ## install all system packages that are missing, those for tests too (qui
 	@scripts/setup.sh
 
 # Most targets need only a part of them.
-.PHONY: setup-program setup-python setup-tools setup-package setup-lint
-setup-program setup-python setup-tools setup-package setup-lint:
+.PHONY: setup-program setup-python setup-test setup-tools setup-package setup-lint
+setup-program setup-python setup-test setup-tools setup-package setup-lint:
 	@scripts/setup.sh $(@:setup-%=%)
 
 build: setup-program ## build the program .build/debug/holdfast, without optimisation
@@ -57,12 +58,12 @@ build: setup-program ## build the program .build/debug/holdfast, without optimis
 
 demo: setup-program ## agents move credits while workers and nodes die; ends with an audit
 	@scripts/build.sh --product holdfast-demo
-	@"$$($(SWIFT) build --show-bin-path)/holdfast-demo"
+	@"$$($(SWIFT_BUILD) --show-bin-path)/holdfast-demo"
 
 .PHONY: example
 example: setup-program ## build and run a Swift program of Examples, without optimisation: NAME=Chairs
 	@scripts/build.sh --product $(NAME)
-	@"$$($(SWIFT) build --show-bin-path)/$(NAME)"
+	@"$$($(SWIFT_BUILD) --show-bin-path)/$(NAME)"
 
 chaos-smoke: setup-tools ## break things briefly, with a mutant, and judge what comes of it
 	@scripts/build.sh --product holdfast
@@ -76,21 +77,21 @@ chaos-long: setup-tools ## the same over many seeds, for hours
 	@scripts/build.sh --product holdfast
 	@scripts/chaos.sh long
 
-test: setup ## build, check the model, and run all tests but the slow ones; says at the end how many ran
+test: setup-test ## build, check the model, and run all tests but the slow ones; says at the end how many ran
 	@scripts/test.sh
 
-test-slow: setup ## the rest: chaos, sweeps, loads under faults, other projects' programs, other versions of Redis
+test-slow: setup ## all slow suites: chaos, sweeps, the upgrade, a browser, other projects' programs and versions
 	@scripts/test.sh --slow
 
 .PHONY: test-slow-short
-test-slow-short: setup ## as much of test-slow as fits into MINUTES=20, changed folders first; names the rest
-	@scripts/test.sh --slow --until $$((EPOCHSECONDS + $(MINUTES) * 60))
+test-slow-short: setup-test setup-tools ## the slow suites of CI: chaos, verify, released data; fails after MINUTES=20
+	@scripts/test.sh --short --minutes $(MINUTES)
 
 .PHONY: test-core
 test-core: setup-program ## build and test only the rules of runs, without servers
 	@scripts/test.sh --suite HoldfastRunCoreTests
 
-test-quick: setup ## for everyday work: the rules for code, parsers, and a few suites of each main part
+test-quick: setup-test ## for everyday work: the rules for code, parsers, and a few suites of each main part
 	@scripts/test.sh $(foreach suites,$(QUICK),--filter '^$(suites)')
 
 # scripts/test.sh makes these side by side, because each leaves a processor idle at times.
@@ -120,11 +121,11 @@ test-frameworks: setup ## the suite of the Python frameworks, on the oldest and 
 	@scripts/test-frameworks.sh
 
 .PHONY: test-first-steps
-test-first-steps: setup ## `pip install .` on the newest Python, the README's examples, and each framework's first one
+test-first-steps: setup-test ## `pip install .` on the newest Python, the README's examples, and each framework's first one
 	@scripts/test-first-steps.sh
 
 .PHONY: test-upgrade
-test-upgrade: setup ## follow the upgrade steps from 0.6.0 with its own program, which it builds
+test-upgrade: setup-test ## follow the upgrade steps from 0.7.0 with its own program, which it builds
 	@scripts/build.sh --product holdfast
 	@scripts/test-upgrade.sh
 
@@ -182,7 +183,7 @@ failovers: setup-tools ## 200 seeded failovers of the store under load, on Redis
 .PHONY: cluster-chaos
 cluster-chaos: setup-tools ## failovers and reshardings of a Redis Cluster under load, over 50 seeds (over an hour)
 	@scripts/build.sh --product holdfast
-	@"$$($(SWIFT) build --show-bin-path)/holdfast" chaos run chaos/cluster-*.yml --seeds 50 --mutants
+	@"$$($(SWIFT_BUILD) --show-bin-path)/holdfast" chaos run chaos/cluster-*.yml --seeds 50 --mutants
 
 test-servers: setup ## the tests of all that uses Redis, on other versions of Redis and Valkey (some 20 minutes)
 	@scripts/build.sh --build-tests
@@ -205,7 +206,7 @@ compare-rq: setup-tools ## the same kills and freezes to workers of Python's rq 
 	@scripts/venv.sh rq
 	@scripts/build.sh --product job-worker
 	@.build/rq-venv/bin/python Benchmarks/peers/compare_rq.py \
-		"$$($(SWIFT) build --show-bin-path)/job-worker" .build/rq-venv .build/rq-venv-2.12
+		"$$($(SWIFT_BUILD) --show-bin-path)/job-worker" .build/rq-venv .build/rq-venv-2.12
 
 model: setup-tools ## check the lock protocol in a model checker, with every rule and without each
 	@docs/model/run.sh
@@ -259,103 +260,104 @@ bench-list:
 	@awk -F ':.*#: ' '/^bench-[a-z]+:.*#: / { printf "  SUBJECT=%-13s %s\n", substr($$1, 7), $$2 }' $(MAKEFILE_LIST)
 
 bench-swift: setup-program #: Holdfast's own loads from Swift, without other systems (the default)
-	$(SWIFT) run -c release holdfast-bench
+	$(SWIFT_BUILD) -c release --product holdfast-bench
+	@"$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast-bench"
 
 bench-locks: setup-tools #: locks and their fairness beside C, other libraries, etcd, ZooKeeper and PostgreSQL
 	Benchmarks/peers/run.sh setup
-	$(SWIFT) build -c release --product holdfast
-	$(SWIFT) build -c release --product holdfast-bench
-	@"$$($(SWIFT) build -c release --show-bin-path)/holdfast-bench" --peers Benchmarks/peers/run.sh \
+	$(SWIFT_BUILD) -c release --product holdfast
+	$(SWIFT_BUILD) -c release --product holdfast-bench
+	@"$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast-bench" --peers Benchmarks/peers/run.sh \
 		--seconds $(SECONDS_EACH) --rounds $(ROUNDS) --fsync $(FSYNC) locks
-	@Benchmarks/peers/services.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" \
+	@Benchmarks/peers/services.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" \
 		--seconds $(SECONDS_EACH) --rounds $(ROUNDS)
 
 .PHONY: test-costs
 test-costs: setup-tools ## count the instructions, allocations and system calls of locks, jobs, runs and steps
 	@scripts/setup.sh peers
-	$(SWIFT) build -c release --product holdfast
-	@python3 Benchmarks/costs/count.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
-	@python3 Benchmarks/costs/runs.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+	$(SWIFT_BUILD) -c release --product holdfast
+	@python3 Benchmarks/costs/count.py "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
+	@python3 Benchmarks/costs/runs.py "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
 
 bench-jobs: setup-tools #: jobs beside the limit of the scripts and other job queues, on the same Redis in one run
 	Benchmarks/peers/jobs.sh setup
-	$(SWIFT) build -c release --product holdfast-bench
-	@"$$($(SWIFT) build -c release --show-bin-path)/holdfast-bench" --job-peers Benchmarks/peers/jobs.sh \
+	$(SWIFT_BUILD) -c release --product holdfast-bench
+	@"$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast-bench" --job-peers Benchmarks/peers/jobs.sh \
 		--seconds $(SECONDS_EACH) --rounds $(ROUNDS) jobs
 
 bench-agents: setup-tools #: a step of a durable agent and of a graph beside LangGraph, DBOS and Temporal
-	$(SWIFT) build -c release --product holdfast
-	@Benchmarks/peers/agents.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
+	$(SWIFT_BUILD) -c release --product holdfast
+	@Benchmarks/peers/agents.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
 
 .PHONY: bench-report
 bench-report: SECONDS_EACH = 1
 bench-report: setup-tools #: measure and rewrite docs/evidence/benchmarks.md
-	$(SWIFT) build -c release --product holdfast
-	$(SWIFT) build -c release --product holdfast-bench
-	@Benchmarks/report.sh "$$($(SWIFT) build -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS)
+	$(SWIFT_BUILD) -c release --product holdfast
+	$(SWIFT_BUILD) -c release --product holdfast-bench
+	@Benchmarks/report.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)" --seconds $(SECONDS_EACH) --rounds $(ROUNDS)
 
 bench-python: setup-tools #: Python's tools, jobs and locks beside RQ and aioredlock
-	$(SWIFT) build -c release --product holdfast
-	@Benchmarks/peers/python.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
+	$(SWIFT_BUILD) -c release --product holdfast
+	@Benchmarks/peers/python.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
 
 .PHONY: bench-capacity
 bench-capacity: setup-tools #: the highest rate of locks, jobs and runs at a p99 of 50 ms, beside RQ and redis-py
-	$(SWIFT) build -c release --product holdfast
-	@Benchmarks/capacity/run.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --seconds $(SECONDS_EACH)
+	$(SWIFT_BUILD) -c release --product holdfast
+	@Benchmarks/capacity/run.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" --seconds $(SECONDS_EACH)
 
 .PHONY: bench-runs bench-serving bench-archive bench-transactions bench-trouble
 bench-runs: setup-tools #: steps and whole runs from Python beside DBOS, on one machine and with a delay of 1 ms
 	@scripts/setup.sh peers
-	$(SWIFT) build -c release --product holdfast
-	@Benchmarks/peers/runs.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
-	@Benchmarks/peers/runs.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" --rounds $(ROUNDS) --delay 1ms
+	$(SWIFT_BUILD) -c release --product holdfast
+	@Benchmarks/peers/runs.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
+	@Benchmarks/peers/runs.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" --rounds $(ROUNDS) --delay 1ms
 
 bench-transactions: setup-tools #: transaction steps beside those of DBOS, and the cost of checking reads
 	@scripts/setup.sh peers
-	$(SWIFT) build -c release --product holdfast
-	@Benchmarks/peers/transactions.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+	$(SWIFT_BUILD) -c release --product holdfast
+	@Benchmarks/peers/transactions.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
 
 bench-serving: setup-tools #: how long a served run takes to start, to deliver a token, and to go on after a kill
-	$(SWIFT) build -c release --product holdfast
-	@Benchmarks/serving/run.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+	$(SWIFT_BUILD) -c release --product holdfast
+	@Benchmarks/serving/run.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
 
 bench-trouble: setup-tools #: what runs that wait for PostgreSQL cost the store, and a chat behind a batch (25 minutes)
 	@scripts/setup.sh peers
-	$(SWIFT) build -c release --product holdfast
+	$(SWIFT_BUILD) -c release --product holdfast
 	@Benchmarks/peers/beside-dbos.sh Benchmarks/trouble/measure_trouble.py \
-		"$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+		"$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
 
 bench-archive: setup-tools #: the memory that the archive saves, and how quickly it moves and finds runs
 	@scripts/setup.sh peers
-	$(SWIFT) build -c release --product holdfast
-	@Benchmarks/archive/run.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+	$(SWIFT_BUILD) -c release --product holdfast
+	@Benchmarks/archive/run.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
 
 bench-waiting: setup-tools #: durable runs that wait: a thousand for a slow model, one for a job at each step
-	$(SWIFT) build -c release --product holdfast
-	@python3 Benchmarks/peers/agents/waiting.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+	$(SWIFT_BUILD) -c release --product holdfast
+	@python3 Benchmarks/peers/agents/waiting.py "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
 
 .PHONY: bench-shards
 bench-shards: setup-tools #: a Redis Cluster with 1, 3 and 6 shards beside a single store
-	$(SWIFT) build -c release --product holdfast
-	@python3 -B Benchmarks/peers/agents/shards.py "$$($(SWIFT) build -c release --show-bin-path)/holdfast"
+	$(SWIFT_BUILD) -c release --product holdfast
+	@python3 -B Benchmarks/peers/agents/shards.py "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
 
 bench-documents: setup-tools #: search the Cranfield collection (CRANFIELD=folder) beside LlamaIndex and rank-bm25
-	$(SWIFT) build -c release --product holdfast
-	@Benchmarks/peers/documents.sh "$$($(SWIFT) build -c release --show-bin-path)/holdfast" "$(CRANFIELD)"
+	$(SWIFT_BUILD) -c release --product holdfast
+	@Benchmarks/peers/documents.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" "$(CRANFIELD)"
 
 bench-gateway: setup-tools #: the gateway beside the Swift API and a bare HTTP route, and 10,000 idle streams
-	$(SWIFT) build -c release --product holdfast
-	$(SWIFT) build -c release --product holdfast-bench
-	@Benchmarks/gateway/run.sh "$$($(SWIFT) build -c release --show-bin-path)"
+	$(SWIFT_BUILD) -c release --product holdfast
+	$(SWIFT_BUILD) -c release --product holdfast-bench
+	@Benchmarks/gateway/run.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)"
 
 other-locks: setup-tools ## find the known bugs of lock libraries from PyPI, and pass their repairs (some 10 minutes)
 	@scripts/build.sh --product holdfast
-	@scripts/other_locks.py --holdfast "$$($(SWIFT) build --show-bin-path)/holdfast"
+	@scripts/other_locks.py --holdfast "$$($(SWIFT_BUILD) --show-bin-path)/holdfast"
 
 .PHONY: known-races
 known-races: setup ## find the published races of projects from PyPI, and pass their repairs
 	@scripts/build.sh --product holdfast
-	@scripts/known_races.py --holdfast "$$($(SWIFT) build --show-bin-path)/holdfast"
+	@scripts/known_races.py --holdfast "$$($(SWIFT_BUILD) --show-bin-path)/holdfast"
 
 .PHONY: other-agents
 other-agents: setup-tools ## test small agents for crashes and races, on other frameworks and on ours
@@ -363,7 +365,8 @@ other-agents: setup-tools ## test small agents for crashes and races, on other f
 	@scripts/other-agents.sh
 
 soak: setup-program ## a million lock cycles, optimised, with failures among them; fails if anything leaks
-	$(SWIFT) run -c release holdfast-bench soak --cycles 1000000
+	$(SWIFT_BUILD) -c release --product holdfast-bench
+	@"$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast-bench" soak --cycles 1000000
 
 clean: ## remove build output and what the demo left; the cache of `make package` stays
 	$(SWIFT) package clean

@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
 # Runs a battery of chaos scenarios with the program that is built. The exit status is that of `holdfast chaos run`.
 # Arguments: smoke, maintenance, full or long; what follows is passed on. Reports go to .holdfast/chaos-report.
-# The smoke battery is a part of `make test-slow`. HOLDFAST_PROGRAM names another program.
+# The smoke battery is a part of CI. HOLDFAST_PROGRAM names another program.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-swift="${SWIFT:-swift}"
-holdfast="${HOLDFAST_PROGRAM:-$("$swift" build --show-bin-path)/holdfast}"
+holdfast="${HOLDFAST_PROGRAM:-$(scripts/swift-build.sh --show-bin-path)/holdfast}"
 battery="${1:-smoke}"
 shift || true
 report=.holdfast/chaos-report
@@ -58,9 +57,10 @@ side_by_side() { # scenario, options …
 
 case "$battery" in
     smoke)
-        # Locks and jobs, briefly, and those of their mutants that are found almost at once.
-        bounded "$holdfast" chaos run chaos/counter.yml chaos/readers.yml chaos/jobs.yml --seconds 8 \
-            --hunt fence-off --hunt counted-out --hunt key-off --hunt two-step-claim --report "$report" "$@"
+        # Locks, jobs and runs, briefly, and those of their mutants that are found almost at once.
+        bounded "$holdfast" chaos run chaos/counter.yml chaos/readers.yml chaos/jobs.yml chaos/agents.yml \
+            --seconds 8 --hunt fence-off --hunt counted-out --hunt key-off --hunt two-step-claim \
+            --report "$report" "$@"
         ;;
     maintenance) side_by_side chaos/maintenance.yml --quiet "$@" ;;
     full) alone "$holdfast" chaos run chaos/*.yml --seeds 2 --mutants --report "$report" "$@" ;;

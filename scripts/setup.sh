@@ -3,11 +3,12 @@
 #
 #   scripts/setup.sh program   what builds the program and runs the demonstration
 #   scripts/setup.sh python    also what the README's examples need: Python's venv, and PostgreSQL
+#   scripts/setup.sh test      also the model checker, which is all that `make test` needs
 #   scripts/setup.sh tools     the first, and what reads documents, injects faults, and checks scripts and the model
 #   scripts/setup.sh package   the tools, and the static libraries and licences of `make package`
 #   scripts/setup.sh peers     the tools, and the servers that benchmarks compare with
 #   scripts/setup.sh lint      the tools, and the linters of the adapters in Go and Ruby
-#   scripts/setup.sh           those, and what only tests need: a browser, and the servers of other projects
+#   scripts/setup.sh           those, and what only slow tests need: a browser, and the servers of other projects
 #
 # With --check in front it installs nothing, and says how to install what is missing.
 set -euo pipefail
@@ -21,9 +22,9 @@ if [[ "${1:-}" == --check ]]; then
     only_checks=yes
     shift
 fi
-level="${1:-tests}"
-if [[ ! "$level" =~ ^(program|python|tools|package|peers|lint|tests)$ ]]; then
-    say "program, python, tools, package, peers, lint or nothing, not $level"
+level="${1:-all}"
+if [[ ! "$level" =~ ^(program|python|test|tools|package|peers|lint|all)$ ]]; then
+    say "program, python, test, tools, package, peers, lint or nothing, not $level"
     exit 2
 fi
 
@@ -78,12 +79,19 @@ if [[ "$level" != program ]]; then
     if ! python3 -c 'import ensurepip, venv' 2>/dev/null; then missing+=(python3 python3-venv python3-pip); fi
 fi
 
-if [[ "$level" == python || "$level" == peers || "$level" == tests ]]; then
+if [[ "$level" == python || "$level" == test || "$level" == peers || "$level" == all ]]; then
     compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || has initdb || missing+=(postgresql)
 fi
 
 if [[ "$level" != program && "$level" != python ]]; then
     has make || missing+=(make)
+    # Both check the model of the lock protocol, see docs/model.
+    has spin || missing+=(spin)
+    has gcc || missing+=(gcc)
+    has openssl || missing+=(openssl) # makes the certificates of the TLS tests
+fi
+
+if [[ "$level" != program && "$level" != python && "$level" != test ]]; then
     # They read documents, see docs/agent-files/documents.md.
     has pdftotext || missing+=(poppler-utils)
     has uchardet || missing+=(uchardet)
@@ -91,11 +99,9 @@ if [[ "$level" != program && "$level" != python ]]; then
     has_daemon nft || missing+=(nftables)
     has ip || missing+=(iproute2)
     has shellcheck || missing+=(shellcheck)
+    has luacheck || missing+=(lua-check) # checks the scripts that Redis runs
     # For make package.
     has dpkg-shlibdeps || missing+=(dpkg-dev)
-    # Both check the model of the lock protocol, see docs/model.
-    has spin || missing+=(spin)
-    has gcc || missing+=(gcc)
 fi
 
 if [[ "$level" == package ]]; then
@@ -105,7 +111,7 @@ if [[ "$level" == package ]]; then
     include unicode/uversion.h || missing+=(libicu-dev)
 fi
 
-if [[ "$level" == peers || "$level" == tests ]]; then
+if [[ "$level" == peers || "$level" == all ]]; then
     # The commands of the tutorial need it.
     has curl || missing+=(curl)
     has etcd || missing+=(etcd-server)
@@ -118,19 +124,17 @@ if [[ "$level" == peers ]]; then
     has valgrind || missing+=(valgrind)
 fi
 
-if [[ "$level" == lint || "$level" == tests ]]; then
+if [[ "$level" == lint || "$level" == all ]]; then
     has go || missing+=(golang-go)
     [[ -d /usr/share/gocode/src/github.com/gomodule/redigo ]] || missing+=(golang-github-gomodule-redigo-dev)
     has rubocop || missing+=(rubocop)
 fi
 
-if [[ "$level" == tests ]]; then
+if [[ "$level" == all ]]; then
     ruby -e 'require "redis"' 2>/dev/null || missing+=(ruby ruby-redis)
     has_daemon rabbitmq-server || missing+=(rabbitmq-server) # for tests with Celery
     has_daemon pgbouncer || missing+=(pgbouncer) # transaction steps are tested behind it
-    has luacheck || missing+=(lua-check) # checks the scripts of runs
     has pandoc || missing+=(pandoc) # writes office files
-    has openssl || missing+=(openssl) # makes the certificates of the TLS tests
     # The gateway is tested in a browser and behind a proxy, and its metrics with Prometheus' checker.
     has chromium || missing+=(chromium)
     has chromedriver || missing+=(chromium-driver)

@@ -18,22 +18,17 @@ jobs:
     timeout-minutes: 80
     container:
       image: swift:6.3-bookworm
-      # Tests leave orphans for an init process to collect, cut networks, and start a browser.
-      options: --init --cap-add NET_ADMIN --shm-size 1g
+      # Tests leave orphans for an init process to collect.
+      options: --init
     steps:
       - name: Install what the next steps need
         run: apt-get update && apt-get install --yes --no-install-recommends bzip2 make
       - uses: actions/checkout@v4
-        with:
-          # The slow suites of changed folders run first, and the history says which those are.
-          fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
-        env:
-          HOLDFAST_BASE: ${{ github.event.pull_request.base.sha }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

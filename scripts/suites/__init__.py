@@ -1,1 +1,1 @@
-"""Knows which command runs each test, and runs the slow suites."""
+"""Knows which command runs each test, and runs the suites side by side."""

@@ -1,42 +1,57 @@
-"""All suites that `make test` leaves out. They are found in the tree, so a new one needs no entry here."""
+"""The suites of each tier. They are found in the tree, so a new one needs no entry here."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from dataclasses import dataclass
 from pathlib import Path
 
-from .tags import find_tagged, swift_tests
+from .tags import Lane, find_tagged, list_tests, swift_tests
 
 PYTHON_TESTS: Path = Path("clients/python/tests")
-PYTHON_SUBJECTS: tuple[str, ...] = ("clients/python/src/", "Sources/Runs/", "Sources/Hosts/", "Examples/")
+PYTHON_PARTS: int = 6
+"""Each part of the usual Python tests starts its own servers, and short parts keep all lanes busy."""
+
+SHORT_LIST: tuple[str, ...] = (
+    "chaos-smoke",
+    "verify-holdfast",
+    "tests/frameworks/test_released*.py",
+    "LuaTests.LuacheckTests",
+    "HoldfastAgentsTests.RunCrashTests/",
+)
+"""CI runs the slow suites whose names contain one of these."""
 
 
 @dataclass(frozen=True)
 class Suite:
     name: str
     command: list[str]
-    subjects: tuple[str, ...] = ()
-    """The beginnings of the paths that it tests, and of its own."""
-    is_heavy: bool = True
+    lane: Lane = "slow"
+    needs_tests: bool = False
+    """Whether it fails unless its output has a summary with at least one test."""
 
 
-SCRIPTS: list[Suite] = [
-    Suite("chaos-smoke", ["scripts/chaos.sh", "smoke", "--quiet"], ("Sources/", "chaos/"), is_heavy=False),
-    Suite("api-docs", ["scripts/api-docs.sh", "--check"], ("Sources/",)),
-    Suite("other-servers", ["scripts/other-servers.sh", "short"], ("Sources/Redis/", "Sources/Runs/")),
-    Suite("other-frameworks", ["scripts/test-frameworks.sh", "--short"], ("clients/python/",)),
-]
+def usual_suites(program: str) -> list[Suite]:
+    """The suites of `make test`. Large ones come first, so that no lane works alone for long at the end."""
+    tests = list_tests(program)
+    tagged = find_tagged(tests)
+    prefixes = tuple(one.prefix for one in tagged)
+    modules = Counter(test.partition(".")[0] for test in tests if not test.startswith(prefixes))
+    skipped = f"^({'|'.join(one.pattern for one in tagged)})"
+    swift = [
+        Suite(module, swift_tests(program, "--filter", f"^{module}\\.", "--skip", skipped), needs_tests=True)
+        for module, _ in modules.most_common()
+    ]
+    files = [str(path.resolve()) for path in sorted(PYTHON_TESTS.glob("test_*.py"))]
+    python = [
+        Suite(f"python-{part + 1}", ["scripts/python-tests.sh", "--core", *files[part::PYTHON_PARTS]], needs_tests=True)
+        for part in range(PYTHON_PARTS)
+    ]
+    return [*python, *swift]
 
 
-def swift_suites(program: str) -> list[Suite]:
+def tagged_suites(program: str) -> list[Suite]:
     return [
-        Suite(
-            one.prefix[:-1],
-            swift_tests(program, "--no-parallel", "--filter", f"^{one.pattern}"),
-            (f"Sources/{one.path.parts[1]}/", str(Path(*one.path.parts[:3]))),
-            is_heavy=one.tag == "heavy",
-        )
-        for one in find_tagged(program)
-        if one.tag != "alone"
+        Suite(one.prefix[:-1], swift_tests(program, "--filter", f"^{one.pattern}"), one.tag)
+        for one in find_tagged(list_tests(program))
     ]
 
 
@@ -44,22 +59,26 @@ def python_suites() -> list[Suite]:
     """The import of the frameworks takes seconds, so their files share a process if their names begin alike."""
     groups: dict[str, list[Path]] = defaultdict(list)
     for path in sorted(PYTHON_TESTS.rglob("test_*.py")):
-        letters = path.name.removeprefix("test_")[:2] if "frameworks" in path.parts else ""
+        stem = path.name.removeprefix("test_")
+        letters = "" if "frameworks" not in path.parts else "released" if stem.startswith("released") else stem[:2]
         groups[f"{path.parent.relative_to(PYTHON_TESTS.parent)}/test_{letters}*.py"].append(path)
     return [
-        Suite(
-            name,
-            ["scripts/python-tests.sh", "--slow", *(str(path.resolve()) for path in paths)],
-            (*PYTHON_SUBJECTS, f"{paths[0].parent}/"),
-        )
+        Suite(name, ["scripts/python-tests.sh", "--slow", *(str(path.resolve()) for path in paths)], "heavy")
         for name, paths in groups.items()
     ]
 
 
 def slow_suites(program: str) -> list[Suite]:
-    known_races = Suite(
-        "known-races",
-        ["scripts/known_races.py", "--holdfast", str(Path(program).with_name("holdfast"))],
-        ("Sources/Proof/HoldfastRaces/", "Tests/Proof/KnownRaces/"),
-    )
-    return [*python_suites(), *SCRIPTS, known_races, *swift_suites(program)]
+    holdfast = str(Path(program).with_name("holdfast"))
+    return [
+        *python_suites(),
+        Suite("tests/alone", ["scripts/python-tests.sh", "--alone"], "alone", needs_tests=True),
+        Suite("chaos-smoke", ["scripts/chaos.sh", "smoke", "--quiet"], "alone"),
+        Suite("verify-holdfast", [holdfast, "verify", "--adapter", "holdfast"], "alone"),
+        Suite("upgrade", ["scripts/test-upgrade.sh"], "heavy", needs_tests=True),
+        Suite("api-docs", ["scripts/api-docs.sh", "--check"], "heavy"),
+        Suite("other-servers", ["scripts/other-servers.sh", "short"], "heavy"),
+        Suite("other-frameworks", ["scripts/test-frameworks.sh", "--short"], "heavy"),
+        Suite("known-races", ["scripts/known_races.py", "--holdfast", holdfast], "heavy"),
+        *tagged_suites(program),
+    ]

@@ -1,5 +1,6 @@
-"""Runs several suites at a time, because most tests wait for servers, leases and timers."""
+"""Runs suites side by side, one for each core, so that they do not starve each other."""
 
+import math
 import os
 import re
 import signal
@@ -10,26 +11,37 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from . import tally
 from .catalog import Suite
 
-LANES: int = 4
 CLEANUP_SECONDS: int = 30
 LONGEST_SECONDS: int = 30 * 60
+CPU_QUOTA: Path = Path("/sys/fs/cgroup/cpu.max")
 
 
 @dataclass
 class Report:
     passed: list[str] = field(default_factory=list)
     failed: list[str] = field(default_factory=list)
-    left_out: list[str] = field(default_factory=list)
+    unfinished: list[str] = field(default_factory=list)
+    tests: tally.Tally = field(default_factory=tally.Tally)
+
+
+def usable_cores() -> int:
+    """A container may see all cores of its host, and have a quota of a few."""
+    cores = len(os.sched_getaffinity(0))
+    with suppress(OSError, ValueError):
+        quota, period = map(int, CPU_QUOTA.read_text().split())
+        cores = min(cores, math.ceil(quota / period))
+    return cores
 
 
 class RunningSuite:
     def __init__(self, suite: Suite, logs: Path) -> None:
-        self.name: str = suite.name
+        self.suite: Suite = suite
         self.log: Path = logs / (re.sub(r"[^\w.]+", "-", suite.name) + ".log")
         self.began: float = time.monotonic()
-        command = ["nice", "-n", "4" if suite.is_heavy else "0", *suite.command]
+        command = ["nice", "-n", "4" if suite.lane == "heavy" else "0", *suite.command]
         with self.log.open("w") as log:
             self.process: subprocess.Popen[bytes] = subprocess.Popen(
                 command, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT, process_group=0
@@ -44,13 +56,19 @@ class RunningSuite:
             os.killpg(self.process.pid, number)
 
     def conclude(self, report: Report, total: int) -> None:
+        output = self.log.read_text(errors="replace")
+        tests = tally.count(output) or tally.Tally()
         has_passed = self.process.returncode == 0 and not self.is_overdue
-        (report.passed if has_passed else report.failed).append(self.name)
+        if self.suite.needs_tests and not tests.ran:
+            has_passed = False
+        (report.passed if has_passed else report.failed).append(self.suite.name)
+        report.tests += tests
         if not has_passed:
-            print(self.log.read_text(errors="replace"))
+            print("\n".join(tally.swift_issues(output)) or output)
         progress = f"[{len(report.passed) + len(report.failed):3}/{total}]"
         seconds = time.monotonic() - self.began
-        print(f"{progress} {'passed' if has_passed else 'FAILED'} {seconds:5.0f} s  {self.name}", flush=True)
+        name = self.suite.name if tests == tally.Tally() else f"{self.suite.name} ({tests})"
+        print(f"{progress} {'passed' if has_passed else 'FAILED'} {seconds:5.0f} s  {name}", flush=True)
 
 
 def stop(running: list[RunningSuite]) -> None:
@@ -65,17 +83,22 @@ def stop(running: list[RunningSuite]) -> None:
         one.process.wait()
 
 
-def run(suites: list[Suite], logs: Path, deadline: float) -> Report:
-    """A suite that has not ended at the deadline, a Unix time, is left out. One that hangs fails."""
+def may_start(suite: Suite, running: list[RunningSuite], width: int) -> bool:
+    lanes = [suite.lane, *(one.suite.lane for one in running)]
+    return len(lanes) <= (1 if "alone" in lanes else width)
+
+
+def run(suites: list[Suite], logs: Path, width: int, deadline: float = math.inf) -> Report:
+    """A suite that has not ended at the deadline, a monotonic time, is unfinished. One that hangs fails."""
     logs.mkdir(parents=True, exist_ok=True)
     report = Report()
-    waiting = deque(suites)
+    waiting = deque(sorted(suites, key=lambda suite: suite.lane != "alone"))
     running: list[RunningSuite] = []
     try:
-        while (waiting or running) and time.time() < deadline:
-            while waiting and len(running) < LANES:
+        while (waiting or running) and time.monotonic() < deadline:
+            while waiting and may_start(waiting[0], running, width):
                 running.append(RunningSuite(waiting.popleft(), logs))
-            time.sleep(0.2)
+            time.sleep(0.1)
             stop([one for one in running if one.is_overdue])
             for one in [one for one in running if one.process.poll() is not None]:
                 running.remove(one)
@@ -83,6 +106,6 @@ def run(suites: list[Suite], logs: Path, deadline: float) -> Report:
     finally:
         stop(running)
     for one in running:
-        print(f"\n{one.name} was cut off here:\n{one.log.read_text(errors='replace')[-1000:]}")
-    report.left_out = [one.name for one in running] + [suite.name for suite in waiting]
+        print(f"\n{one.suite.name} was cut off here:\n{one.log.read_text(errors='replace')[-1000:]}")
+    report.unfinished = [one.suite.name for one in running] + [suite.name for suite in waiting]
     return report

@@ -11,7 +11,7 @@ RUNNERS: dict[str, str] = {
     "Examples/support": "clients/python/tests/frameworks/test_support_example.py",
     "Tests/Proof/KnownRaces": "scripts/known_races.py",
     "Tests/Proof/SuiteRaces": "clients/python/tests/races/test_race_suite.py",
-    "Tests/Support/Examples/test_shop.py": "Tests/Hosts/HoldfastMCPTests/ShopExampleTests.swift",
+    "Tests/Support/Examples/test_shop.py": "Tests/Integrations/HoldfastMCPTests/ShopExampleTests.swift",
     "Tests/Project/Docker": "scripts/test-docker.sh",
     "Tests/Project/FirstSteps": "scripts/test-first-steps.sh",
     "Tests/Project/Upgrade/test_upgrade.py": "scripts/test-upgrade.sh",
@@ -21,7 +21,6 @@ RUNNERS: dict[str, str] = {
 OUTSIDE_CI: dict[str, str] = {
     "Tests/Project/Docker": "make test-docker builds images, and needs root",
     "Tests/Project/Install": "make test-install builds the packages, and needs root",
-    "Tests/Project/Upgrade": "make test-upgrade builds an earlier release",
     "RealModelTests, ToolChoiceTests": "make test-llm needs a language model",
 }
 

@@ -5,7 +5,9 @@ import subprocess
 import sys
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Literal, cast
 
+Lane = Literal["alone", "slow", "heavy"]
 TAGGED: re.Pattern[str] = re.compile(r"[(\s]\.lane\(\.([^)]*)\).*?\b(struct|class|func) (\w+)", re.DOTALL)
 
 
@@ -13,8 +15,7 @@ TAGGED: re.Pattern[str] = re.compile(r"[(\s]\.lane\(\.([^)]*)\).*?\b(struct|clas
 class Tagged:
     """A suite or a single test."""
 
-    tag: str
-    path: Path
+    tag: Lane
     prefix: str
     """The beginning of the ids of its tests."""
 
@@ -24,12 +25,15 @@ class Tagged:
 
 
 def swift_tests(program: str, *arguments: str) -> list[str]:
-    return [program, "--testing-library", "swift-testing", *arguments]
+    return [program, "--testing-library", "swift-testing", "--no-parallel", *arguments]
 
 
-def find_tagged(program: str) -> list[Tagged]:
+def list_tests(program: str) -> list[str]:
+    return subprocess.check_output(swift_tests(program, "--list-tests"), text=True).splitlines()
+
+
+def find_tagged(tests: list[str]) -> list[Tagged]:
     """Exits if a test has two tags, or if a tag marks no test of the built program."""
-    tests = subprocess.check_output(swift_tests(program, "--list-tests"), text=True).splitlines()
     tagged: list[Tagged] = []
     for path in sorted(Path("Tests").glob("*/*/**/*.swift")):
         module = path.parts[2]
@@ -40,7 +44,7 @@ def find_tagged(program: str) -> list[Tagged]:
             prefix = f"{module}.{''.join(suites[-1:])}/{name}(" if kind == "func" else f"{module}.{name}/"
             if not tag.isalnum() or not any(test.startswith(prefix) for test in tests):
                 sys.exit(f"{path}: {name} must have one tag, and be a top-level suite or a test of one named …Tests")
-            tagged.append(Tagged(tag, path, prefix))
+            tagged.append(Tagged(cast(Lane, tag), prefix))
     for test in tests:
         if len(tags := [one.tag for one in tagged if test.startswith(one.prefix)]) > 1:
             sys.exit(f"{test} would run twice, as {' and '.join(tags)}: tag either a suite or its tests")

@@ -19,6 +19,7 @@ os.environ["HOLDFAST_AUDIT"] = "off"
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "slow: belongs to `make test-slow`, and not to `make test`")
+    config.addinivalue_line("markers", "alone: must race real time, so `make test-slow` runs nothing beside it")
 
 
 def pytest_itemcollected(item):
