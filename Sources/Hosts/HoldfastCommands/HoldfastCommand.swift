@@ -26,6 +26,9 @@ public struct HoldfastCommand: AsyncParsableCommand {
             Environment:
               HOLDFAST_DIR    The directory of a local cluster; see --dir.
               HOLDFAST_NODES  The URLs of the lock nodes; see --nodes.
+              HOLDFAST_NODE_TIMEOUT
+                              How long a client waits for a lock node.
+                              Default: 0.5s, and 2s for the store.
               HOLDFAST_STORE  The URL of the store; see --store.
               HOLDFAST_ARCHIVE
                               The URL of the store's archive; see --archive.

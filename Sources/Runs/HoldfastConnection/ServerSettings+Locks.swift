@@ -8,7 +8,9 @@ extension ServerSettings {
     /// The lock nodes that are named or belong to the local cluster; otherwise the store, as its own lock node.
     ///
     /// - Throws: `RedisError` for an invalid URL, ``SettingsError`` when no server is given.
-    package func lockConfiguration() throws -> LockClusterConfiguration {
+    package func lockConfiguration() throws -> LockClusterConfiguration { try lockNodes().withGivenTimeout() }
+
+    private func lockNodes() throws -> LockClusterConfiguration {
         guard try hasSeparateNodes() else { return LockClusterConfiguration(store: try storeConfiguration()) }
         let nodes: [RedisConfiguration] = try nodeConfigurations()
         // Before 0.3.0 this was the way to run on one server.

@@ -27,7 +27,7 @@ public struct TestCluster: Sendable {
     public var runs: AgentRuns { AgentRuns(store) }
 
     /// Runs `body` with new servers. When it returns or throws, the servers are stopped and their data is removed.
-    /// - Parameter configure: Changes the settings of ``locks``.
+    /// - Parameter configure: Changes the settings of ``locks``, which waits up to 5 s for a node by default.
     public static func with<Value>(
         isolation: isolated (any Actor)? = #isolation,
         configure: (inout LockClusterConfiguration) -> Void = { _ in },
@@ -42,6 +42,12 @@ public struct TestCluster: Sendable {
     ) async throws -> Value {
         try await withTemporaryCluster(nodes: 3) { servers in
             var nodes = try LockClusterConfiguration(urls: servers.nodeURLs)
+            // A busy machine must not fail a test.
+            nodes.nodeTimeout = .seconds(5)
+            for index in nodes.nodes.indices {
+                nodes.nodes[index].commandTimeout = nodes.nodeTimeout
+                nodes.nodes[index].connectTimeout = nodes.nodeTimeout
+            }
             configure(&nodes)
             _ = try await LockCluster.initialize(nodes)
             let address = try RedisConfiguration(url: servers.storeURLs[0])

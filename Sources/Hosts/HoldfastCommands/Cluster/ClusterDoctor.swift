@@ -60,7 +60,7 @@ struct ClusterDoctor: AsyncParsableCommand {
         var ofStore: StoreDiagnosis?
         var maintenance: MaintenanceCheck?
         if let nodes {
-            let configuration = LockClusterConfiguration(nodes: nodes)
+            let configuration = try LockClusterConfiguration(nodes: nodes).withGivenTimeout()
             if let wait { try output.remark("Waiting up to \(wait.duration.brief) until another node may go down.") }
             maintenance = try await MaintenanceCheck.run(
                 configuration, wait: wait?.duration ?? .zero, transport: transport, runtime: LiveRuntime())
