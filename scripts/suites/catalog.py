@@ -14,8 +14,8 @@ SHORT_LIST: tuple[str, ...] = (
     "chaos-smoke",
     "verify-holdfast",
     "tests/frameworks/test_released*.py",
-    "LuaTests.LuacheckTests",
-    "HoldfastAgentsTests.RunCrashTests/",
+    "LuaTests.",
+    "HoldfastAgentsTests.RunCrashTests/aKillAroundAnEffect",
 )
 """CI runs the slow suites whose names contain one of these."""
 

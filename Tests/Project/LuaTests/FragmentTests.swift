@@ -2,6 +2,7 @@ import Foundation
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
+import TestTags
 import Testing
 
 /// Compares what the fragments of locks and jobs say about themselves with their code.
@@ -10,7 +11,7 @@ import Testing
     private static let fragments = Array(
         Dictionary(scripts.flatMap(\.included).map { ($0.place + $0.source, $0) }) { first, _ in first }.values)
 
-    @Test func eachNeedsTheVariablesThatItDoesNotDefine() async throws {
+    @Test(.lane(.slow)) func eachNeedsTheVariablesThatItDoesNotDefine() async throws {
         let files = Self.fragments.enumerated().map { ("\($0.offset)", $0.element.source) }
         let report = try await Luacheck.report(on: files, options: ["--only", "0", "11", "--formatter", "plain"])
         var found: [Int: Set<String>] = [:]

@@ -1,6 +1,7 @@
 import Checkout
 import Foundation
 import HoldfastRedis
+import TestTags
 import Testing
 
 @Suite(.timeLimit(.minutes(3))) struct LuacheckTests {
@@ -19,7 +20,7 @@ import Testing
         #expect(Set(Scripts.all.map(ObjectIdentifier.init)).count == declared.count)
     }
 
-    @Test func luacheckFindsNothing() async throws {
+    @Test(.lane(.slow)) func luacheckFindsNothing() async throws {
         let files = Scripts.all.enumerated().map { ("\($0.element.name)-\($0.offset)", $0.element.source) }
         // Scripts are made of shared parts. They need not use all that those define, may reuse their names, and may
         // negate their conditions.

@@ -2,6 +2,7 @@ import HoldfastAgents
 import HoldfastTesting
 import HoldfastTransactions
 import HoldfastWorkflows
+import TestTags
 import TestWorld
 import Testing
 
@@ -65,7 +66,8 @@ extension TransactionTests {
         #expect(try await site.number("SELECT cents FROM account") == 103)
     }
 
-    @Test func anOperatorDecidesAboutAReadThatIsTooSlow() async throws {
+    /// PostgreSQL ends each transaction of this test that is idle for 0.7 s.
+    @Test(.lane(.alone)) func anOperatorDecidesAboutAReadThatIsTooSlow() async throws {
         let site = try await Site()
         let database = try Database(url: site.url, runs: site.runs) {
             try await $0.execute("SET LOCAL idle_in_transaction_session_timeout = 700")

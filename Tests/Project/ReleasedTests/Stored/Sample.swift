@@ -128,7 +128,8 @@ struct Sample: Sendable {
             var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
             configuration.label = "sample"
             // A busy machine is no failure.
-            configuration.nodeTimeout = .seconds(1)
+            configuration.nodeTimeout = .seconds(30)
+            for index in configuration.nodes.indices { configuration.nodes[index].commandTimeout = .seconds(30) }
             _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(86_400))
             let locks = try await LockCluster.connect(configuration)
             let url = store ?? cluster.storeURLs[0]

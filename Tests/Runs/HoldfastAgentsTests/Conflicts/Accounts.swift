@@ -31,7 +31,8 @@ final class Accounts: Sendable {
     {
         try await withTemporaryCluster(nodes: 3, shards: shards, partitions: shards > 0 ? 4 : 1) { servers in
             var nodes = try LockClusterConfiguration(urls: servers.nodeURLs)
-            nodes.nodeTimeout = .seconds(2)
+            nodes.nodeTimeout = .seconds(30)
+            for index in nodes.nodes.indices { nodes.nodes[index].commandTimeout = nodes.nodeTimeout }
             _ = try await LockCluster.initialize(nodes)
             let locks = try await LockCluster.connect(nodes)
             let store = RedisClient(

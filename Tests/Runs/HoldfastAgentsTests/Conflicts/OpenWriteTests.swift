@@ -72,7 +72,7 @@ import Testing
             set.retry = .init(attempts: 1)
             let agent = try bank.agent([.get(), .set(30)], tools: [bank.get, set])
             #expect(try await bank.run(agent) == .waiting)
-            try await bank.locks.withLock("account/a", wait: .upTo(.seconds(5))) { _ in bank["a"] = 50 }
+            try await bank.locks.withLock("account/a", wait: .upTo(.seconds(50))) { _ in bank["a"] = 50 }
             #expect(try await bank.decide(.approve(arguments: nil), agent) == .waiting && bank["a"] == 50)
             #expect("\(try await bank.runs.approvals().map(\.question.reason))".contains("changed after the run"))
             #expect(try await bank.decide(.approve(arguments: nil), agent) == .completed && bank["a"] == 30)

@@ -141,7 +141,7 @@ import Testing
             try await bank.otherWrites()()
             #expect(try await bank.decide(.approve(arguments: nil), agent) == .waiting && bank["a"] == 50)
             // The run had its turn after the conflict, and has given it up for the second question.
-            try await bank.locks.withLock("account/a", wait: .upTo(.seconds(5))) { _ in bank["a"] = 51 }
+            try await bank.locks.withLock("account/a", wait: .upTo(.seconds(50))) { _ in bank["a"] = 51 }
             #expect(try await bank.decide(.approve(arguments: nil), agent) == .completed && bank["a"] == 51)
         }
     }

@@ -3,6 +3,7 @@ import HoldfastHTTP
 import HoldfastRuntime
 import LocalHTTPServer
 import Synchronization
+import TestTags
 import TestWorld
 import Testing
 
@@ -405,7 +406,8 @@ import Testing
         }
     }
 
-    @Test func aSilentServerIsAskedAgain() async throws {
+    /// The time limit is libcurl's, and also covers the second request.
+    @Test(.lane(.alone)) func aSilentServerIsAskedAgain() async throws {
         try await play([{ _, responder in try await responder.hang() }, Self.sends(200, Self.answer)]) { model, log in
             var model = model
             model.timeout = .seconds(1)

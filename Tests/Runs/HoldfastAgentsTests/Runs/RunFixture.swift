@@ -43,13 +43,13 @@ struct RunFixture: Sendable {
 
     /// Runs a worker for runs of `agent` as long as `body` runs.
     func serving<Value: Sendable>(
-        _ agent: @escaping AgentRuns.Directory, lease: Duration = .seconds(5),
-        _ body: @escaping @Sendable () async throws -> Value
+        _ agent: @escaping AgentRuns.Directory, _ body: @escaping @Sendable () async throws -> Value
     ) async throws -> Value {
         var handlers = HandlerRegistry()
         runs.serve(in: &handlers, agent: agent)
         var configuration = WorkerConfiguration()
-        configuration.lease = lease
+        // No lease ends because the machine is busy, or because a server takes long to start.
+        configuration.lease = .seconds(60)
         configuration.grace = .milliseconds(100)
         configuration.maintenanceInterval = .milliseconds(100)
         let worker = try Worker(

@@ -10,8 +10,6 @@ import Testing
 /// The store dies in the middle of a run, and comes back with everything, or without its newest writes.
 @Suite("Failures of the store in the middle of a run", .timeLimit(.minutes(3))) struct RunStoreTests {
     private static let durable = ["--appendonly", "yes", "--appendfsync", "always"]
-    /// No lease ends because a server takes long to start.
-    private static let lease: Duration = .seconds(60)
 
     @Test func aStoreThatSyncsEveryWriteIsMissedByNobody() async throws {
         try await RunFixture.with(Self.durable) { fixture in
@@ -29,7 +27,7 @@ import Testing
             ]
             let agent = Agent(model: model, tools: try ToolSet(tools))
             try await fixture.runs.start("test", "go", id: "r")
-            try await fixture.serving({ _ in agent }, lease: Self.lease) { try await fixture.until(.completed) }
+            try await fixture.serving({ _ in agent }) { try await fixture.until(.completed) }
             #expect(log.all.sorted() == ["r:1:0 1 {}", "r:1:1 1 {}", "r:2:0 1 {}"])
             #expect(model.asked.value == 3)
             let entries = try await fixture.runs.entries(of: "r")
@@ -43,7 +41,7 @@ import Testing
             let log = CallLog()
             let agent = try Self.forgetful(fixture, log, .idempotent)
             try await fixture.runs.start("test", "go", id: "r")
-            try await fixture.serving({ _ in agent }, lease: Self.lease) { try await fixture.until(.completed) }
+            try await fixture.serving({ _ in agent }) { try await fixture.until(.completed) }
             // Whoever knows the keys has had one effect under each of them.
             #expect(log.all.sorted() == ["r:1:0 1 {}", "r:1:0 2 {}", "r:2:0 1 {}", "r:2:0 1 {}"])
             let events = try await fixture.events()
@@ -59,7 +57,7 @@ import Testing
             let log = CallLog()
             let agent = try Self.forgetful(fixture, log, .unprotected(onUnknown: .askHuman))
             try await fixture.runs.start("test", "go", id: "r")
-            try await fixture.serving({ _ in agent }, lease: Self.lease) {
+            try await fixture.serving({ _ in agent }) {
                 try await fixture.until(.waiting)
                 let question = try #require(try await fixture.runs.approvals(of: "r").first)
                 #expect(question.id == "r:1:0")
@@ -82,7 +80,7 @@ import Testing
                 return "done"
             }
             let agent = try Agent.scripted([pay], .init(calls: [.init("pay")]), .init(say: "paid"))
-            try await fixture.serving({ _ in agent }, lease: Self.lease) { try await fixture.until(.completed) }
+            try await fixture.serving({ _ in agent }) { try await fixture.until(.completed) }
             #expect(log.all == ["r:1:0 1 {}", "r:1:0 1 {}"])
             #expect(try await fixture.events().count { if case .begun = $0 { true } else { false } } == 1)
         }
