@@ -30,6 +30,29 @@ struct ClusterErrorTests {
         #expect(try ServerBinary.find(named: valkey, bundled: "/own") == valkey)
         #expect(try ServerBinary.find(named: nil, path: directory.path, bundled: "/own", prefersPath: true) == valkey)
         #expect(try ServerBinary.find(named: nil, path: "/nowhere", bundled: "/own", prefersPath: true) == "/own")
+        let redis = directory.path + "/redis-server"
+        try FileManager.default.copyItem(atPath: valkey, toPath: redis)
+        #expect(try ServerBinary.find(named: nil, path: directory.path) == redis)
+        #expect(try ServerBinary.find(named: nil, path: directory.path, prefersValkey: true) == valkey)
+    }
+
+    @Test(.enabled("needs a server before Valkey 9") { try await !ServerBinary.readsValkeyFiles(ServerBinary.find()) })
+    func theDataOfTheWheelsServerIsNotCalledDamaged() async throws {
+        try await withTemporaryDirectory { directory in
+            let configuration = ClusterConfiguration(nodes: 1, stores: 0, directory: directory)
+            let cluster = try await LocalCluster.start(configuration)
+            await cluster.stop()
+            let parts = URL(filePath: cluster.nodes[0].dataDirectory + "/appendonlydir")
+            try FileManager.default.createDirectory(at: parts, withIntermediateDirectories: true)
+            let snapshot = parts.appending(path: "appendonly.aof.1.base.rdb")
+            try Data("VALKEY080".utf8).write(to: snapshot)
+
+            let error = await #expect(throws: ClusterError.self) { try await LocalCluster.start(configuration) }
+            let message = try #require(error).description
+            #expect(message.contains("needs Valkey 9") && !message.contains("--fix"), "\(message)")
+            #expect(try Data(contentsOf: snapshot) == Data("VALKEY080".utf8))
+            #expect(try ClusterState.load(from: directory)?.hasBundledServer == true)
+        }
     }
 
     @Test(arguments: ["/proc/holdfast", "/etc/passwd/cluster", "/dev/null"])
