@@ -1,4 +1,4 @@
-"""Follows "Upgrade from 0.6.0" in CHANGELOG.md step by step, with runs that wait and with clients of both releases."""
+"""Follows "Upgrade from 0.7.0" in CHANGELOG.md step by step, with runs that wait and with clients of both releases."""
 
 import json
 import os
@@ -43,7 +43,7 @@ class Release:
 
 
 class Installation:
-    """A shop on 0.6.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
+    """A shop on 0.7.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
 
     def __init__(self, folder, postgres, stack, has_lock_nodes, has_archive):
         self.folder = folder
@@ -64,7 +64,7 @@ class Installation:
         }
         self.old = Release(released, os.environ["RELEASED_PACKAGE"], self.servers)
         self.new = Release(os.environ["HOLDFAST_PROGRAM"], os.environ["PYTHONPATH"], self.servers)
-        assert self.old.holdfast("--version").startswith("0.6.0")
+        assert self.old.holdfast("--version").startswith("0.7.0")
 
     def database(self, name, role="postgres"):
         with self.postgres.connect() as connection:
@@ -174,7 +174,7 @@ STEPS = {
 
 def steps_in_changelog():
     text = (HERE.parents[2] / "CHANGELOG.md").read_text()
-    section = text.partition("### Upgrade from 0.6.0")[2].partition("###")[0]
+    section = text.partition("### Upgrade from 0.7.0")[2].partition("###")[0]
     return re.findall(r"^\d+\. \*\*(.+?)\.?\*\*", section, re.MULTILINE)
 
 
