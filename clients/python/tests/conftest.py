@@ -6,7 +6,7 @@ import uuid
 from pathlib import Path
 
 import pytest
-from support import Ledger
+from support import LEASE, Ledger
 
 import holdfast_agents as hf
 
@@ -26,6 +26,17 @@ def pytest_itemcollected(item):
     # The folders have the frameworks and the search.
     if item.path.parent != HERE:
         item.add_marker("slow")
+
+
+@pytest.fixture(autouse=True)
+def long_leases(request, monkeypatch):
+    """A busy machine can outlast the default leases of locks and workers. The slow tier keeps them."""
+    if request.node.get_closest_marker("slow"):
+        return
+    for kind in (hf.lock, hf.shared_lock, hf.semaphore, hf.Election):
+        monkeypatch.setitem(kind.__init__.__kwdefaults__, "ttl", LEASE)
+    for serve in (hf.serve, hf.serve_async, hf.serving):
+        monkeypatch.setitem(serve.__kwdefaults__, "lease", LEASE)
 
 
 @pytest.fixture(scope="session")

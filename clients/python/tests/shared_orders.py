@@ -1,11 +1,8 @@
 """Three orders in a service that knows nothing of Holdfast, and the tools that use them."""
 
-import json
-import socket
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from support import PATIENCE
+from support import PATIENCE, expire_on_nodes
 
 import holdfast_agents as hf
 
@@ -59,9 +56,4 @@ class Orders:
 
 
 def forget_versions(directory, prefix):
-    """Does on each lock node what the expiry of the versions does."""
-    for server in json.loads((Path(directory) / "cluster.json").read_text())["members"]:
-        keys = " ".join(f"holdfast:node:version:holdfast:lock:{prefix}/{order}" for order in range(3))
-        with socket.create_connection(("127.0.0.1", server["port"]), PATIENCE) as link:
-            link.sendall(f"DEL {keys}\r\n".encode())
-            assert link.recv(100).startswith(b":")
+    expire_on_nodes(directory, *(f"holdfast:node:version:holdfast:lock:{prefix}/{order}" for order in range(3)))

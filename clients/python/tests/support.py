@@ -3,6 +3,7 @@ import contextlib
 import inspect
 import json
 import os
+import socket
 import subprocess
 import threading
 import time
@@ -11,6 +12,10 @@ from pathlib import Path
 import holdfast_agents as hf
 
 PATIENCE = 120
+# No load outlasts a lease of so many seconds. The lock nodes allow no longer one.
+LEASE = 60
+# The options with which no load makes `holdfast worker` lose a job or kill a process that is ending.
+PATIENT_WORKER = ("--lease", f"{LEASE}s", "--kill-after", f"{LEASE}s")
 
 
 def eventually(condition, pause=0.01):
@@ -86,6 +91,14 @@ def store_url():
 def store(*command):
     """Send a command to the store, and return its reply."""
     return json.loads(subprocess.check_output(["redis-cli", "-u", store_url(), "--json", *command], timeout=PATIENCE))
+
+
+def expire_on_nodes(directory, *keys):
+    """Do on each lock node of a local cluster what the expiry of these Redis keys does."""
+    for server in json.loads((Path(directory) / "cluster.json").read_text())["members"]:
+        with socket.create_connection(("127.0.0.1", server["port"]), PATIENCE) as link:
+            link.sendall(f"DEL {' '.join(keys)}\r\n".encode())
+            assert link.recv(100).startswith(b":")
 
 
 @contextlib.contextmanager

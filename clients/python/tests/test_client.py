@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 
 import pytest
-from support import PATIENCE, eventually, holdfast
+from support import PATIENCE, PATIENT_WORKER, eventually, holdfast, until_waiting
 
 import holdfast_agents as hf
 from holdfast_agents._program import find_program
@@ -55,7 +55,8 @@ def buy(name):
 
 @pytest.fixture
 def worker(launch, name, directory):
-    return lambda: launch(find_program(), "worker", name, "--python", "shop", "--concurrency", "1", "--dir", directory)
+    options = ["--python", "shop", "--concurrency", "1", "--dir", directory, *PATIENT_WORKER]
+    return lambda: launch(find_program(), "worker", name, *options)
 
 
 @contextlib.contextmanager
@@ -276,6 +277,8 @@ def test_each_form_of_a_delay_holds_a_run_back(client, buy):
     later = [buy.start("7", delay=delay) for delay in (3600, hour, datetime.now() + hour)]
     with served(buy):
         assert buy.start("8", delay=datetime.now(timezone.utc) - hour).result(PATIENCE).order == "8"
+        for handle in later:
+            until_waiting(handle)
         assert [handle.wait(0.2).status for handle in later] == ["waiting"] * 3
     for wrong in {"delay": -1}, {"delay": "soon"}, {"budget": hf.Budget(tokens=0)}, {"limits": hf.Limits(runs=0)}:
         with pytest.raises(hf.Invalid):

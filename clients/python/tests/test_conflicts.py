@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextvars import Context
 
 import pytest
-from support import PATIENCE, eventually
+from support import PATIENCE, PATIENT_WORKER, eventually
 
 import holdfast_agents as hf
 from holdfast_agents._program import find_program
@@ -173,7 +173,7 @@ def test_an_undo_writes_what_its_step_wrote(account, client, name):
 
 
 def test_jobs_read_and_write(account, launch, name):
-    launch(find_program(), "worker", name, "--python", "shop")
+    launch(find_program(), "worker", name, "--python", "shop", *PATIENT_WORKER)
     writers = []
 
     def code(run):

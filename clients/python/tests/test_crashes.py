@@ -60,7 +60,8 @@ def test_a_paused_process_loses_its_run_and_does_nothing_more(launch, effects, n
 
 @pytest.mark.parametrize("kind", ["SIGKILL", "SIGSTOP"])
 def test_another_worker_continues_a_run(launch, client, effects, name, kind):
-    first = launch(sys.executable, "trips.py", "serve", SIGNAL=f"{kind} after flight")
+    # The test waits for the end of this lease. An earlier loss only repeats a step that may be repeated.
+    first = launch(sys.executable, "trips.py", "serve", SIGNAL=f"{kind} after flight", LEASE="5")
     client.start("book", {"trip": "Rome", "fails": False}, id=name)
     eventually(lambda: state(first.pid) in "TZ")
     second = launch(sys.executable, "trips.py", "serve")

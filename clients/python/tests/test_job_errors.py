@@ -6,12 +6,15 @@ import sys
 
 import pytest
 from rq import Queue, Retry
-from support import PATIENCE, eventually
-from test_jobs import ended, queue, redis, worker  # noqa: F401
+from support import PATIENCE, PATIENT_WORKER, eventually
+from test_jobs import ended, expire_lease, queue, redis, worker  # noqa: F401
 
 from holdfast_agents._program import find_program
 
 # ruff: noqa: F811 (The fixtures are imported.)
+
+# Only real time ends a job's time limit, and the job must have begun by then.
+has_time_limit = pytest.mark.alone
 
 
 def handlers(*names):
@@ -44,12 +47,18 @@ def test_sentry_gets_the_event_that_it_gets_under_rqs_worker(queue, worker, laun
     assert "customer" not in events(effects)[1].get("tags", {})
 
 
-def test_sentry_learns_of_a_time_limit_and_of_a_result_that_cannot_be_stored(queue, worker, effects):
+def test_sentry_learns_of_a_result_that_cannot_be_stored(queue, worker, effects):
     worker("--python", "shop.watched")
     assert "cannot be stored" in ended(queue.enqueue("shop.tasks.unstorable", retry=Retry(2)))
     assert "cannot be stored" in events(effects)[0]["exception"]["values"][-1]["value"]
+
+
+@has_time_limit
+def test_sentry_learns_of_a_time_limit(queue, worker, effects):
+    worker("--python", "shop.watched")
+    ended(queue.enqueue("shop.tasks.pid"))
     job = queue.enqueue("shop.tasks.hang", False, job_timeout=2)
-    late = eventually(lambda: events(effects)[1:])
+    late = eventually(lambda: events(effects))
     assert summary(late[0]) == ["JobTimeoutException", "rq", job.id, "shop.tasks.hang"]
 
 
@@ -63,11 +72,12 @@ def test_handlers_run_in_order_after_each_attempt_until_one_returns_false(queue,
 
 
 def test_a_job_runs_again_if_its_worker_dies_after_a_handler_has_saved_it(queue, worker, effects):
-    first = worker("--lease", "3s", *handlers("save", "hang_once"))
+    first = worker(*handlers("save", "hang_once"))
     job = queue.enqueue("shop.tasks.flaky")
     eventually(lambda: effects.lines("hangs"))
     first.kill()
     worker()
+    expire_lease(job)
     eventually(lambda: job.get_status() == "finished")
 
 
@@ -83,6 +93,7 @@ def test_a_handler_can_take_the_retries_away(queue, worker, effects):
     assert len(effects.lines("noted")) == 1
 
 
+@has_time_limit
 def test_after_a_time_limit_handlers_run_and_overwrite_nothing(queue, worker, effects):
     worker(*handlers("save", "note"))
     job = queue.enqueue("shop.tasks.hang", False, job_timeout=2)
@@ -105,7 +116,8 @@ def test_the_handlers_of_django_rq_run_without_an_option(queue, worker, effects)
 
 
 def test_the_handlers_reach_each_worker_of_a_pool(queue, launch, effects):
-    launch(find_program(), "pool", queue.name, "--python", "shop", "--concurrency", "1", *handlers("note"))
+    options = ["--python", "shop", "--concurrency", "1", *handlers("note"), *PATIENT_WORKER]
+    launch(find_program(), "pool", queue.name, *options)
     ended(queue.enqueue("shop.tasks.fail"))
     assert len(effects.lines("noted")) == 1
 
@@ -121,9 +133,11 @@ def test_a_wrong_handler_stops_the_worker_before_its_first_job(queue, worker, ha
     assert (process.returncode, job.get_status()) == (status, "queued")
 
 
-def test_rqs_logger_gets_each_failure(queue, worker, effects):
+@pytest.mark.parametrize("hangs", [False, pytest.param(True, marks=has_time_limit)])
+def test_rqs_logger_gets_each_failure(queue, worker, effects, hangs):
     worker("--python", "shop.logged")
-    jobs = [queue.enqueue("shop.tasks.fail"), queue.enqueue("shop.tasks.hang", False, job_timeout=2)]
+    jobs = [queue.enqueue("shop.tasks.fail")]
+    jobs.append(queue.enqueue("shop.tasks.hang", False, job_timeout=2) if hangs else queue.enqueue("shop.tasks.refuse"))
     eventually(lambda: len(effects.lines("logged")) == 2)
     assert effects.lines("logged") == [f"logged {job.id} {job.func_name} {queue.name}" for job in jobs]
 

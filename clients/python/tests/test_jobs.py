@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from redis import Redis
 from rq import Callback, Queue, Retry
-from support import PATIENCE, eventually, state
+from support import PATIENCE, PATIENT_WORKER, eventually, state
 
 import holdfast_agents as hf
 from holdfast_agents._program import find_program
@@ -29,7 +29,8 @@ def queue(redis, name):
 @pytest.fixture
 def worker(launch, name):
     def start(*options, module="shop", **variables):
-        return launch(find_program(), "worker", name, "--python", module, "--concurrency", "1", *options, **variables)
+        usual = ["--python", module, "--concurrency", "1", *PATIENT_WORKER]
+        return launch(find_program(), "worker", name, *usual, *options, **variables)
 
     return start
 
@@ -38,6 +39,19 @@ def ended(job):
     eventually(lambda: job.get_status() in ("finished", "failed"))
     result = job.latest_result()
     return result.return_value if job.get_status() == "finished" else result.exc_string
+
+
+def expire_lease(job):
+    """Ends the lease of the job's present execution, and waits until another worker has noticed that."""
+    key, redis = f"rq:lease:{job.origin}", job.connection
+    (execution,) = redis.zrange(key, 0, -1)
+
+    def is_gone():
+        # A renewal may have been on its way.
+        redis.zadd(key, {execution: 1}, xx=True)
+        return redis.zscore(key, execution) is None
+
+    eventually(is_gone)
 
 
 def test_jobs_run_unchanged_in_one_warm_process(queue, worker, effects):
@@ -69,9 +83,16 @@ def test_callbacks_get_rqs_arguments(queue, worker, effects):
     assert sorted(effects.lines()) == [f"failed {bad.id} KeyError 'customer 7'", f"succeeded {good.id} 1 3"]
 
 
-def test_a_process_that_dies_or_hangs_is_replaced(queue, worker, effects):
-    worker("--kill-after", "1s")
+def test_a_process_that_dies_is_replaced(queue, worker):
+    worker()
     assert "ended during the call" in ended(queue.enqueue("shop.tasks.crash"))
+    assert ended(queue.enqueue("shop.tasks.add", 1)) == 1
+
+
+# The job must begin within its time limit, and note the exception before it is killed.
+@pytest.mark.alone
+def test_a_process_that_hangs_is_replaced(queue, worker, effects):
+    worker("--kill-after", "1s")
     for ignores in (False, True):
         ended(queue.enqueue("shop.tasks.pid"))
         assert "took longer" in ended(queue.enqueue("shop.tasks.hang", ignores, job_timeout=2))
@@ -106,21 +127,23 @@ def test_pickles_run_only_if_the_operator_allows_them(redis, name, worker, effec
 
 
 def test_the_job_of_a_killed_worker_runs_again_and_its_process_dies(queue, worker, effects):
-    first = worker("--lease", "3s")
+    first = worker()
     job = queue.enqueue("shop.tasks.outlive_lease")
     pid = eventually(lambda: effects.lines("waits"))[0].split()[1]
     first.kill()
     eventually(lambda: state(pid) in "XZ")
     worker()
+    expire_lease(job)
     assert ended(job) == "second"
 
 
 def test_a_frozen_worker_overwrites_neither_result_nor_meta(queue, worker, effects):
-    first = worker("--lease", "3s", "--kill-after", "1m")
+    first = worker()
     job = queue.enqueue("shop.tasks.outlive_lease")
     pid = eventually(lambda: effects.lines("waits"))[0].split()[1]
     first.send_signal(signal.SIGSTOP)
     worker()
+    expire_lease(job)
     assert ended(job) == "second"
     effects.add("go on")
     first.send_signal(signal.SIGCONT)
@@ -176,7 +199,8 @@ def test_a_process_at_its_limit_ends_in_order_and_fails_no_job(queue, worker, ef
 
 
 def test_the_limits_reach_each_worker_of_a_pool(queue, launch, name):
-    launch(find_program(), "pool", name, "--python", "shop", "--concurrency", "1", "--python-max-memory", "1MB")
+    options = ["--python", "shop", "--concurrency", "1", "--python-max-memory", "1MB", *PATIENT_WORKER]
+    launch(find_program(), "pool", name, *options)
     assert len({int(ended(queue.enqueue("shop.tasks.pid"))) for _ in range(3)}) == 3
 
 

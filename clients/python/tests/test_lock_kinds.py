@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 
 import pytest
-from support import PATIENCE, eventually, state
+from support import PATIENCE, eventually, expire_on_nodes, state
 
 import holdfast_agents as hf
 from holdfast_agents import replay
@@ -124,11 +124,12 @@ def test_a_paused_leader_is_replaced_and_its_write_is_refused(launch, client, na
 
 def test_a_leader_without_a_name_has_that_of_its_client_and_can_campaign_again(cluster, name):
     async def lead(client):
-        campaign = hf.Election(name, ttl=1, client=client).lead()
+        campaign = hf.Election(name, client=client).lead()
         with contextlib.suppress(hf.LeaseLost):
             async with campaign as first:
                 os.kill(client._child.connection().pid, signal.SIGKILL)
                 await asyncio.Event().wait()
+        expire_on_nodes(cluster.directory, f"holdfast:lock:{name}")
         async with campaign as second:
             assert second.term > first.term
             assert await hf.Election(name).aleader() == hf.Leader(second.candidate, second.term)

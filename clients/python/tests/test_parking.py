@@ -6,10 +6,11 @@ import sys
 
 import pytest
 from pages import dashboard, texts
-from support import PATIENCE, eventually, store, worker
+from support import PATIENCE, PATIENT_WORKER, eventually, store, worker
 
 import holdfast_agents as hf
 from holdfast_agents._program import find_program
+from holdfast_agents.testing.plugin import holdfast  # noqa: F401
 
 
 class OutOfStock(Exception):
@@ -100,10 +101,12 @@ def test_cancelling_a_parked_run_undoes_it(client, name, rest):
     assert (info.status, info.not_undone, shop.books) == ("cancelled", [], ["paid", "paid back"])
 
 
-def test_its_deadline_ends_a_parked_run(client, name):
-    shop = Shop(name, in_code, limits=hf.Limits(deadline=5))
+def test_its_deadline_ends_a_parked_run(holdfast, name):  # noqa: F811
+    shop = Shop(name, in_code, limits=hf.Limits(deadline=3600))
     with worker(shop.buy):
-        assert (shop.buy.start().wait(PATIENCE).status, shop.books) == ("cancelled", ["paid", "paid back"])
+        until_parked(handle := shop.buy.start())
+        holdfast.advance(3700)
+        assert (handle.wait(PATIENCE).status, shop.books) == ("cancelled", ["paid", "paid back"])
 
 
 DECISIONS = {
@@ -147,7 +150,7 @@ def test_a_decision_crosses_the_border_to_another_run(client, name, border, erro
 def test_a_job_decides_only_by_its_own_refusal(client, launch, name, function, books):
     arguments = {"parcel": name}
     shop = Shop(name, lambda shop, run: run.job(f"scales.{function}", arguments, queue=name))
-    launch(find_program(), "worker", name, "--python", "scales")
+    launch(find_program(), "worker", name, "--python", "scales", *PATIENT_WORKER)
     with worker(shop.buy):
         handle = shop.buy.start()
         eventually(lambda: (info := handle.info()).reason or info.actions or info.questions)

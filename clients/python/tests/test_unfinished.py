@@ -106,10 +106,13 @@ def test_a_dismissal_counts_only_for_the_end_that_the_person_has_seen(client, na
 @pytest.mark.parametrize("how", ["expired", "deleted"])
 def test_a_note_without_data_outlives_its_run(client, name, how):
     shop = Shop(name)
-    with hf.Client(keep_for=2 if how == "expired" else None) as own, worker(shop.fulfil, client=own):
+    with hf.Client(keep_for=3600 if how == "expired" else None) as own, worker(shop.fulfil, client=own):
         shop.cancelled_order(client=own)
     if how == "deleted":
         assert "has unfinished work" in command("agent", "delete", name).stdout
+    else:
+        for key in (f"rq:hf:run:{name}", f"rq:hf:journal:{name}"):
+            assert 0 < store("TTL", key) <= 3600 and store("PEXPIRE", key, "1")
     eventually(lambda: client.info(name) is None)
     (note,) = [run for run in client.unfinished() if run.id == name]
     assert (note.exists, note.work) == (False, [hf.UnfinishedWork("undo", "", "", "")] * 2)

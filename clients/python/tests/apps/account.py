@@ -3,7 +3,7 @@
 import os
 import sys
 
-from support import Ledger, eventually
+from support import LEASE, Ledger, eventually
 
 import holdfast_agents as hf
 
@@ -37,4 +37,4 @@ async def block(run) -> None:
     await run.step(hold)
 
 
-hf.serve(account, block, concurrency=1, lease=1, keep_in_memory=3600)
+hf.serve(account, block, concurrency=1, lease=LEASE, keep_in_memory=3600)

@@ -4,6 +4,8 @@ import multiprocessing
 import os
 import sys
 
+from support import LEASE
+
 import holdfast_agents as hf
 
 
@@ -53,4 +55,4 @@ if __name__ == "__main__":
         from django.conf import settings
 
         settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": sys.argv[1]}})
-    hf.serve(awaiting, blocking)
+    hf.serve(awaiting, blocking, lease=LEASE)

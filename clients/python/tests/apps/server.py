@@ -5,7 +5,7 @@ import os
 import signal
 import sys
 
-from support import Ledger
+from support import LEASE, Ledger
 
 import holdfast_agents as hf
 
@@ -29,4 +29,4 @@ def die(victims):
 if sys.argv[2:]:
     asyncio.run(order.run_async(sys.argv[2], id=sys.argv[1]))
 else:
-    hf.serve(order)
+    hf.serve(order, lease=LEASE)

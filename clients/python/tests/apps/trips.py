@@ -4,7 +4,7 @@ import os
 import signal
 import sys
 
-from support import Ledger
+from support import LEASE, Ledger
 
 import holdfast_agents as hf
 
@@ -50,7 +50,7 @@ def hook(point, call):
 if __name__ == "__main__":
     hf.add_step_hook(hook)
     if sys.argv[1] == "serve":
-        hf.serve(book, approve_trip, double, lease=5)
+        hf.serve(book, approve_trip, double, lease=float(os.environ.get("LEASE", LEASE)))
     else:
         try:
             print(book.run("Rome", sys.argv[2] == "fails", id=sys.argv[1], patience=120))
