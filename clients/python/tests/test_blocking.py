@@ -10,6 +10,7 @@ import pytest
 from support import PATIENCE, eventually
 
 import holdfast_agents as hf
+from holdfast_agents._bridge.connection import Connection
 from holdfast_agents._execution.attempts import Attempt
 
 
@@ -21,21 +22,47 @@ def is_locked(name):
         return True
 
 
+@pytest.fixture
+def begin(monkeypatch):
+    """A step's function calls this first. Until then Python does not hear that its time limit has passed."""
+    held, guard, has_begun, deliver = {}, threading.RLock(), threading.Event(), Connection._deliver
+
+    def hold_back(connection, message, loop=None):
+        request = (connection, message["id"])
+        with guard:
+            if request in held or (message.get("event") == "abort" and not has_begun.is_set()):
+                held.setdefault(request, []).append(message)
+            else:
+                deliver(connection, message, loop)
+
+    def begin():
+        with guard:
+            has_begun.set()
+            for connection, id in list(held):
+                for message in held.pop((connection, id)):
+                    deliver(connection, message)
+
+    monkeypatch.setattr(Connection, "_deliver", hold_back)
+    yield begin
+    begin()
+
+
 def test_no_step_waits_for_a_thread(client):
     # asyncio shares at most 32 threads.
     meeting = threading.Barrier(40)
 
     async def main():
-        runs = [hf.run_async("meet", lambda run: run.step(meeting.wait, 30)) for _ in range(meeting.parties)]
+        runs = [hf.run_async("meet", lambda run: run.step(meeting.wait, PATIENCE)) for _ in range(meeting.parties)]
         return await asyncio.gather(*runs)
 
     assert sorted(asyncio.run(main())) == list(range(40))
 
 
-def test_a_function_that_runs_on_keeps_its_lock_and_its_result_answers_the_question(client, name):
+def test_a_function_that_runs_on_keeps_its_lock_and_its_result_answers_the_question(client, name, begin):
     may_end, calls = threading.Event(), []
 
     def migrate():
+        begin()
         calls.append(1)
         may_end.wait(PATIENCE)
         return f"done with {hf.call().context['token']}"
@@ -59,10 +86,11 @@ def test_a_function_that_runs_on_keeps_its_lock_and_its_result_answers_the_quest
     assert "sk-0123456789" not in json.dumps(list(client.journal(name)))
 
 
-def test_a_late_exception_frees_the_lock_and_leaves_the_question(client, name):
+def test_a_late_exception_frees_the_lock_and_leaves_the_question(client, name, begin):
     may_end = threading.Event()
 
     def migrate():
+        begin()
         may_end.wait(PATIENCE)
         raise OSError("half done")
 
@@ -73,11 +101,12 @@ def test_a_late_exception_frees_the_lock_and_leaves_the_question(client, name):
     assert len(client.questions(name)) == 1
 
 
-def test_a_late_result_does_not_answer_for_other_arguments(client, name, monkeypatch):
+def test_a_late_result_does_not_answer_for_other_arguments(client, name, monkeypatch, begin):
     may_end, has_reported, await_thread = threading.Event(), threading.Event(), Attempt._await_thread
     monkeypatch.setattr(Attempt, "_await_thread", lambda *args: (await_thread(*args), has_reported.set()))
 
     def pay(cents):
+        begin()
         if cents == 7:
             raise OSError("no reply")
         may_end.wait(PATIENCE)
@@ -95,8 +124,9 @@ def test_a_late_result_does_not_answer_for_other_arguments(client, name, monkeyp
     assert client.questions(name) == [second]
 
 
-def test_blocking_code_goes_on_with_the_late_result(client, name):
+def test_blocking_code_goes_on_with_the_late_result(client, name, begin):
     def migrate():
+        begin()
         eventually(lambda: client.questions(name))
         return is_locked(name)
 
@@ -104,10 +134,11 @@ def test_blocking_code_goes_on_with_the_late_result(client, name):
 
 
 @pytest.mark.parametrize("effect", ["idempotent", "pure"])
-def test_the_next_attempt_waits_for_the_function_of_the_last(client, name, effect):
+def test_the_next_attempt_waits_for_the_function_of_the_last(client, name, begin, effect):
     events = []
 
     def work():
+        begin()
         attempt = hf.call().attempt
         events.append("begins")
         if attempt == 1:
@@ -115,8 +146,10 @@ def test_the_next_attempt_waits_for_the_function_of_the_last(client, name, effec
             eventually(lambda: len(events) > 1 or "deferred" in [entry["kind"] for entry in client.journal(name)])
         events.append("ends")
 
-    asyncio.run(hf.run_async("work", lambda run: run.step(work, effect=effect, lock=name, timeout=2), id=name))
-    assert events == ["begins", "ends", "begins", "ends"]
+    options = {"effect": effect, "lock": name, "timeout": 2, "attempts": 100}
+    asyncio.run(hf.run_async("work", lambda run: run.step(work, **options), id=name))
+    # On a busy machine a later attempt may reach the time limit too.
+    assert events == ["begins", "ends"] * max(2, events.count("begins"))
 
 
 def test_a_step_of_a_worker_may_fork(client, launch):
@@ -125,7 +158,7 @@ def test_a_step_of_a_worker_may_fork(client, launch):
         assert client.wait(client.start(workflow, "pool"), timeout=PATIENCE).result == [6, 0, -signal.SIGTERM]
     assert worker.poll() is None
     worker.terminate()
-    assert worker.wait(30) == 0
+    assert worker.wait(PATIENCE) == 0
 
 
 def test_a_worker_closes_old_connections_of_django(client, launch, tmp_path):

@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
@@ -55,19 +54,6 @@ def test_an_event_wakes_a_run_that_waits_without_a_worker(client, name):
             client.send(name, "paid", number)
         assert result.result() == [0, 1]
     assert "the event paid" in holdfast("agent", "watch", name)
-
-
-def test_a_late_worker_goes_by_the_time_at_which_an_event_came(client, name):
-    async def code(run):
-        waits = (run.receive("early", timeout=3), run.receive("late", timeout=3), run.ask("go on"))
-        early, late, _ = await asyncio.gather(*waits, return_exceptions=True)
-        return [early, type(late).__name__, await run.receive("late")]
-
-    until_asked(name, code)
-    client.send(name, "early", 1)
-    time.sleep(3.1)
-    client.send(name, "late", 2)
-    assert continued(name, code) == [1, "ReceiveTimeout", 2]
 
 
 def test_the_loser_of_a_race_leaves_its_event(client, name):

@@ -303,15 +303,18 @@ def test_children_run_side_by_side_and_a_time_limit_cancels_one(client, name):
         await arrived["a" if other == "b" else "b"].wait()
 
     child = hf.Workflow(meet, name=f"{name}-meet")
-    arrived = {"a": asyncio.Event(), "b": asyncio.Event()}
+    arrived, naps = {"a": asyncio.Event(), "b": asyncio.Event()}, asyncio.Event()
 
     async def nap(run):
+        naps.set()
         await run.sleep(3600)
 
     async def code(run):
         await asyncio.gather(child.run_async("a"), child.run_async("b"))
+        napping = asyncio.ensure_future(hf.run_async(f"{name}-nap", nap))
+        await naps.wait()
         with contextlib.suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(hf.run_async(f"{name}-nap", nap), 0.5)
+            await asyncio.wait_for(napping, 0.5)
 
     execute(name, code)
     assert client.info(f"{name}:2:0").status == "cancelled"

@@ -21,7 +21,7 @@ def redis(cluster):
 @pytest.fixture
 def releases():
     """The function `locked` of each release."""
-    found, names = {"old": lambda redis, name: redis.lock(f"lock:{name}", timeout=30)}, {}
+    found, names = {"old": lambda redis, name: redis.lock(f"lock:{name}", timeout=PATIENCE)}, {}
     for release, code in zip(("both", "new"), re.findall(r"```python\n(.*?)```", GUIDE, re.DOTALL), strict=True):
         exec(code, names)
         found[release] = names["locked"]
@@ -60,7 +60,7 @@ def race(first, second, redis, name, window):
 
 @pytest.mark.parametrize(("first", "second"), [("old", "new"), ("new", "old")])
 def test_a_direct_switch_loses_an_update(releases, redis, name, first, second):
-    assert race(releases[first], releases[second], redis, name, window=20) == 1
+    assert race(releases[first], releases[second], redis, name, window=PATIENCE) == 1
 
 
 @pytest.mark.parametrize(("first", "second"), [("old", "both"), ("both", "old"), ("both", "new"), ("new", "both")])

@@ -18,17 +18,18 @@ def report(run, days: int = 7):
 
 
 def test_skipped_time_fires_a_schedule_unless_it_is_paused(holdfast):  # noqa: F811
-    client = holdfast.client
+    # No run becomes due through the real time that the test takes.
+    client, cron = holdfast.client, f"0 {(datetime.now(timezone.utc).hour + 12) % 24} * * *"
     with worker(report, ready := hf.workflow(name="ready")(lambda run: None)):
         ready.start().result(PATIENCE)
-        client.schedule("nightly", "0 3 * * *", report)
+        client.schedule("nightly", cron, report)
         first = client.schedules()[0].due
         holdfast.advance(3 * DAY)
         dues = sorted(client.handle(run.id).result(PATIENCE) for run in client.runs(name="report"))
         assert dues == [(first + number * DAY).isoformat() for number in range(3)]
 
         client.pause_schedule("nightly")
-        client.schedule("nightly", "0 3 * * *", report)
+        client.schedule("nightly", cron, report)
         assert [(one.paused, one.due) for one in client.schedules()] == [(True, None)]
         holdfast.advance(2 * DAY)
         client.resume_schedule("nightly")

@@ -6,7 +6,7 @@ import sys
 from datetime import timedelta
 
 import pytest
-from support import PATIENCE
+from support import PATIENCE, continued, until_asked
 
 import holdfast_agents as hf
 from holdfast_agents.testing.plugin import holdfast  # noqa: F401
@@ -22,7 +22,7 @@ def trial(run):
     run.sleep(86_400, name="grace")
     return "over"
 
-hf.serve(trial)
+hf.serve(trial, lease=60)
 """
 
 
@@ -71,6 +71,19 @@ def test_a_question_expires_only_when_the_test_says_so(holdfast):  # noqa: F811
         assert ship.run(id="answered") is False
     holdfast.advance(timedelta(hours=2))
     assert ship.run(id="forgotten") is True
+
+
+def test_a_late_worker_goes_by_the_time_at_which_an_event_came(holdfast, name):  # noqa: F811
+    async def code(run):
+        waits = (run.receive("early", timeout=DAY), run.receive("late", timeout=DAY), run.ask("go on"))
+        early, late, _ = await asyncio.gather(*waits, return_exceptions=True)
+        return [early, type(late).__name__, await run.receive("late")]
+
+    until_asked(name, code)
+    holdfast.client.send(name, "early", 1)
+    holdfast.advance(DAY + 1)
+    holdfast.client.send(name, "late", 2)
+    assert continued(name, code) == [1, "ReceiveTimeout", 2]
 
 
 def test_a_worker_in_another_process_has_the_same_clock(holdfast):  # noqa: F811

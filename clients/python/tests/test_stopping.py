@@ -7,6 +7,7 @@ import pytest
 from support import PATIENCE, eventually, execute, until_asked, worker
 
 import holdfast_agents as hf
+from holdfast_agents._bridge.connection import Request
 
 
 def cancelled(name, code):
@@ -191,8 +192,8 @@ def test_one_run_for_each_user_ends_when_it_is_idle_and_loses_no_event(client, n
     assert effects.lines() == ["ann lamp", "ann desk", "ann chair"]
 
 
-def test_a_backlog_obeys_the_limit_of_the_deployed_code(client, name, effects):
-    gate = threading.Event()
+def test_a_backlog_obeys_the_limit_of_the_deployed_code(client, name, effects, monkeypatch):
+    gate, stop = threading.Event(), Request.stop
 
     def work():
         effects.add(1)
@@ -205,7 +206,8 @@ def test_a_backlog_obeys_the_limit_of_the_deployed_code(client, name, effects):
     runs = [declared(3).start() for _ in range(9)]
     with worker(declared(3)):
         eventually(lambda: [run.status() for run in runs].count("waiting") == 6 and len(effects.lines()) == 3)
-        threading.Timer(0.5, gate.set).start()  # By then the worker takes no new run.
+        # The steps end when the worker has been told to stop, so that it takes no new run.
+        monkeypatch.setattr(Request, "stop", lambda request: (stop(request), gate.set()))
     before = len(effects.lines())
     with worker(hf.Workflow(lambda run: run.step(work), name=name, limits=hf.Limits(runs=1))):
         eventually(lambda: all(run.status() == "completed" for run in runs))

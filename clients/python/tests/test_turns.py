@@ -1,5 +1,6 @@
 """Runs of different names take turns, and a run that pauses between attempts leaves its slot to others."""
 
+import math
 from random import Random
 
 import pytest
@@ -65,7 +66,7 @@ class Mail:
 
 
 def test_a_pause_between_attempts_holds_no_slot(own):
-    mail = Mail(most=50)
+    mail = Mail(most=math.inf)
     assert mail.run_beside_a_chat(own, lambda run: mail.send())[-2:] == ["chat", "attempt"]
 
 
