@@ -1,6 +1,7 @@
 """An execution stays in memory while its run waits, and goes on only if nobody else has had the run."""
 
 import asyncio
+import contextlib
 import functools
 import sys
 import threading
@@ -14,6 +15,16 @@ import holdfast_agents as hf
 
 # By default an execution stays for seconds, which a slow machine may need between two lines of a test.
 worker = functools.partial(support.worker, keep_in_memory=3600)
+# A process that has kept an execution has one second to take its run again, before any other worker may.
+RIVALS = [0, pytest.param(2, marks=pytest.mark.alone)]
+
+
+@contextlib.contextmanager
+def workers(count, workflow):
+    with contextlib.ExitStack() as stack:
+        for _ in range(count):
+            stack.enter_context(worker(workflow))
+        yield
 
 
 def deposit(handle, effects, amount):
@@ -23,7 +34,8 @@ def deposit(handle, effects, amount):
     until_waiting(handle)
 
 
-def test_a_run_returns_to_its_worker_without_a_replay(client, name):
+@pytest.mark.parametrize("rivals", RIVALS)
+def test_a_run_returns_to_its_worker_without_a_replay(client, name, rivals):
     passes = []
 
     def code(run):
@@ -33,7 +45,7 @@ def test_a_run_returns_to_its_worker_without_a_replay(client, name):
         return run.ask("end").approved
 
     workflow = hf.Workflow(code, name=name, limits=hf.Limits(runs=1))
-    with worker(workflow), worker(workflow), worker(workflow):
+    with workers(1 + rivals, workflow):
         handle = workflow.start()
         for number in (*range(10), None):
             until_waiting(handle)
@@ -45,7 +57,8 @@ def test_a_run_returns_to_its_worker_without_a_replay(client, name):
     assert not [event for event in handle.stream() if event.kind == "gap"]
 
 
-def test_a_run_returns_to_the_caller_that_executes_it(client, name):
+@pytest.mark.parametrize("rivals", RIVALS)
+def test_a_run_returns_to_the_caller_that_executes_it(client, name, rivals):
     passes = []
 
     async def code(run):
@@ -56,7 +69,7 @@ def test_a_run_returns_to_the_caller_that_executes_it(client, name):
     with ThreadPoolExecutor() as pool:
         ended = pool.submit(workflow.run, id=name)
         eventually(lambda: (info := client.info(name)) and info.status == "waiting")
-        with worker(workflow):
+        with workers(rivals, workflow):
             for number in range(5):
                 until_waiting(client.handle(name))
                 client.send(name, "next", number)

@@ -129,6 +129,8 @@ def test_a_closed_client_leaves_no_descriptor_open(cluster, name):
     assert len(os.listdir("/proc/self/fd")) <= before
 
 
+# Another process must renew a real lease in time.
+@pytest.mark.alone
 def test_a_call_that_keeps_the_interpreter_lock_keeps_the_lease(client, name):
     with hf.lock(name, ttl=5) as lease:
         ctypes.PyDLL(None).sleep(6)

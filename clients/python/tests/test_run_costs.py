@@ -15,6 +15,8 @@ from holdfast_agents._bridge.connection import Connection
 from holdfast_agents._program import find_program
 
 RUNS = 200
+# The engine's timers add to these counts when a run is slow, and no test can stop its clock.
+counts_timers = pytest.mark.alone
 
 
 @hf.workflow
@@ -64,14 +66,21 @@ def cost(store, work):
     return [round((after[name] - before[name]) / RUNS) for name in names]
 
 
+@counts_timers
 def test_a_run_in_the_callers_process_takes_three_round_trips_and_one_for_each_step(own):
     client, store = own
     trips, commands, connections = cost(store, lambda: [steps.run(0, client=client) for _ in range(RUNS)])
     assert (trips, connections) == (3, 0) and commands <= 54
     assert cost(store, lambda: [steps.run(1, client=client) for _ in range(RUNS)])[0] == 4
+
+
+def test_a_run_in_the_callers_process_needs_no_new_connection_and_leaves_no_job(own):
+    client, store = own
+    assert cost(store, lambda: [steps.run(number % 2, client=client) for number in range(RUNS)])[2] == 0
     assert store.keys("rq:job:*") + store.keys("rq:wip:*") + store.keys("rq:lease:*") == []
 
 
+@counts_timers
 @pytest.mark.parametrize(("options", "most_trips"), [({}, 4), ({"concurrency": 1}, 7)])
 def test_a_busy_worker_takes_few_round_trips_for_a_run(own, options, most_trips):
     """Runs that end together share commands, and the scheduler decides how many do. With one slot none can."""
@@ -144,6 +153,7 @@ def alone():
             yield client, store
 
 
+@counts_timers
 @pytest.mark.parametrize(
     ("size", "lock", "budgets"),
     [

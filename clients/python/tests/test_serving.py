@@ -60,7 +60,7 @@ def test_a_server_that_stops_waits_for_the_step_of_a_cancelled_caller(client, na
 
     async def main():
         nonlocal request
-        async with hf.serving(pay):
+        async with hf.serving(pay, grace=PATIENCE):
             request = asyncio.create_task(pay.run_async(id=name))
             await asyncio.wait([request])
 
@@ -215,10 +215,14 @@ def test_callers_that_have_gone_keep_no_slot_and_those_that_wait_share_a_worker(
         await asyncio.to_thread(eventually, lambda: (info := client.info(id)) and info.status == status)
         return task
 
+    def callback_workers():
+        return set(store("SMEMBERS", "rq:workers:agents.callbacks"))
+
     async def main():
-        before = set(store("SMEMBERS", "rq:workers:agents.callbacks"))
+        before = callback_workers()
         tasks = [await request(number, "waiting" if number else "running") for number in range(5)]
-        assert len(set(store("SMEMBERS", "rq:workers:agents.callbacks")) - before) == 1
+        new = await asyncio.to_thread(eventually, lambda: callback_workers() - before)
+        assert len(new) == 1
         for task in reversed(tasks):
             task.cancel()
             await asyncio.wait([task])
@@ -273,6 +277,8 @@ def test_a_deadline_ends_a_run_that_waits_for_a_person(client, name):
         assert client.questions(handle) == []
 
 
+# Only real time ends the deadline of a run that is being executed, and the step must have begun by then.
+@pytest.mark.alone
 def test_a_deadline_lets_a_step_finish_and_undoes_it(client, name):
     effects = []
 
