@@ -1,22 +1,25 @@
 import HoldfastCluster
 import HoldfastRedis
+import HoldfastRuntime
 import TestWorld
 import Testing
 
 @testable import HoldfastLocks
 
-/// Runs `body` with an initialised lock cluster on servers of its own, all nodes voting.
+/// Runs `body` with an initialised lock cluster on servers of its own, all nodes voting. No node counts as
+/// late, unless the test says so.
 func withLockCluster(
-    nodes: Int = 5, maximumTTL: Duration = .seconds(60),
+    nodes: Int = 5, maximumTTL: Duration = .seconds(60), runtime: any Runtime = LiveRuntime(),
     configure: (inout LockClusterConfiguration) -> Void = { _ in },
     observe: @escaping @Sendable (LockEvent) -> Void = { _ in },
     _ body: (LocalCluster, LockCluster) async throws -> Void
 ) async throws {
     try await withTemporaryCluster(nodes: nodes, stores: 0, nodeFsync: .always) { cluster in
-        var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+        var configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
+        configuration.shortestHedgeDelay = .ample
         configure(&configuration)
         _ = try await LockCluster.initialize(configuration, maximumTTL: maximumTTL)
-        let locks = try await LockCluster.connect(configuration, patience: .seconds(20), observe: observe)
+        let locks = try await LockCluster.connect(configuration, patience: .ample, runtime: runtime, observe: observe)
         do {
             // A majority is enough to connect; the tests count on all.
             try await eventually { locks.votingNodes == nodes }

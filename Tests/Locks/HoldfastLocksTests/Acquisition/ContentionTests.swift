@@ -9,10 +9,10 @@ import Testing
             let name = try LockName("nightly")
             let home = locks.nodes[NodePreference.home(of: name, nodes: 3)].client
             try await home.send(RedisCommand("SET", locks.keys.owner(name), "gone", "PX", "50000"))
-            let lease = try await locks.acquire(name)
+            let lease = try await locks.acquire(name, ttl: .ample)
             // The first round has reached only the home: no other counter has moved.
             #expect(locks.acquisitionRounds == 2)
-            #expect(try await lease.token == locks.acquire("unused").token)
+            #expect(try await lease.token == locks.acquire("unused", ttl: .ample).token)
         }
     }
 

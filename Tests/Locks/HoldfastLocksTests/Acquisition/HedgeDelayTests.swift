@@ -20,9 +20,9 @@ import Testing
     @Test func aLongAttemptMakesItLonger() {
         let delay = HedgeDelay(shortest: .milliseconds(2))
         for second in 0..<50 { delay.note(.milliseconds(10), at: at(second), within: .seconds(2)) }
-        let before = delay.current(within: .seconds(10))
+        let before = delay.current(within: .ample)
         delay.note(.seconds(1), at: at(50), within: .seconds(2))
-        #expect(delay.current(within: .seconds(10)) > before + .milliseconds(500))
+        #expect(delay.current(within: .ample) > before + .milliseconds(500))
     }
 
     @Test func aSuspendedAttemptTellsNothing() {

@@ -15,8 +15,8 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func allOrNone() async throws {
         try await withLockCluster { _, locks in
-            let one = try await locks.acquire(names[2])
-            let error = await #expect(throws: LockError.self) { try await locks.acquire(all: names) }
+            let one = try await locks.acquire(names[2], ttl: .ample)
+            let error = await #expect(throws: LockError.self) { try await locks.acquire(all: names, ttl: .ample) }
             guard case .held(let text, _, _) = error else { return unexpected(error) }
             #expect(text == "a, b, c")
             for name in names where name != names[2] {
@@ -24,12 +24,12 @@ import Testing
                 #expect(taken.allSatisfy { $0.integer == 0 }, "\(name) was taken without the others")
             }
             await locks.release(one)
-            let all = try await locks.acquire(all: names + names)
+            let all = try await locks.acquire(all: names + names, ttl: .ample)
             #expect(all.names.map(\.text) == ["a", "b", "c"] && all.token > one.token)
-            for name in names { await #expect(throws: LockError.self) { try await locks.acquire(name) } }
+            for name in names { await #expect(throws: LockError.self) { try await locks.acquire(name, ttl: .ample) } }
             await locks.release(all)
             for name in names {
-                let next = try await locks.acquire(name)
+                let next = try await locks.acquire(name, ttl: .ample)
                 #expect(next.token > all.token && next.rounds == 1)
                 await locks.release(next)
             }
@@ -40,11 +40,11 @@ import Testing
         try await withLockCluster { _, locks in
             var latest = FencingToken(rawValue: 0)
             for turn in 0..<12 {
-                let lease = try await locks.acquire(names[turn % 3 == 0 ? 0 : 1])
+                let lease = try await locks.acquire(names[turn % 3 == 0 ? 0 : 1], ttl: .ample)
                 latest = max(latest, lease.token)
                 await locks.release(lease)
             }
-            let all = try await locks.acquire(all: names)
+            let all = try await locks.acquire(all: names, ttl: .ample)
             #expect(all.token > latest)
             await locks.release(all)
         }
@@ -63,16 +63,20 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func itIsRenewedAsAWholeAndLostWithOneName() async throws {
-        try await withLockCluster { _, locks in
-            try await locks.withLocks(names, ttl: .milliseconds(300)) { lease in
-                try await eventually { lease.renewals >= 5 }
+        let clock = ManualClock(isRunning: true)
+        try await withLockCluster(runtime: clock) { _, locks in
+            try await locks.withLocks(names, ttl: .ample) { lease in
+                for _ in 0..<5 { try await locks.renew(lease, by: clock) }
             }
+            // No renewal comes before the test lets it.
+            clock.pause()
             let error = await #expect(throws: LockError.self) {
-                try await locks.withLocks(names, ttl: .milliseconds(600)) { _ in
+                try await locks.withLocks(names, ttl: .ample) { lease in
                     for node in locks.nodes {
                         try await node.client.send(
                             RedisCommand("SET", locks.keys.owner(names[0]), "a thief", "PX", "60000"))
                     }
+                    clock.skipToRenewal(of: lease)
                     try await locks.runtime.sleep(for: .seconds(3600))
                 }
             }
@@ -110,7 +114,7 @@ import Testing
                     group.addTask {
                         for turn in 0..<15 {
                             let wanted = sets[(task + turn) % sets.count]
-                            try await locks.withLocks(wanted, wait: .forever) { lease in
+                            try await locks.withLocks(wanted, ttl: .ample, wait: .forever) { lease in
                                 tenures.open(lease.names, lease.token)
                                 await Task.yield()
                                 tenures.close(lease.names)
@@ -128,9 +132,9 @@ import Testing
         try await withLockCluster(nodes: 1) { _, locks in
             let many = try (0...LockRequest.maximumNames).map { number throws in try LockName("name \(number)") }
             for wanted in [[], many] {
-                await #expect(throws: LockError.self) { try await locks.acquire(all: wanted) }
+                await #expect(throws: LockError.self) { try await locks.acquire(all: wanted, ttl: .ample) }
             }
-            await locks.release(try await locks.acquire(all: Array(many.dropLast())))
+            await locks.release(try await locks.acquire(all: Array(many.dropLast()), ttl: .ample))
         }
     }
 }

@@ -13,17 +13,18 @@ import Testing
     ]
 
     private func withCluster(
-        nodes: Int = 3, _ body: (LocalCluster, LockClusterConfiguration) async throws -> Void
+        nodes: Int = 3, maximumTTL: Duration = .seconds(60),
+        _ body: (LocalCluster, LockClusterConfiguration) async throws -> Void
     ) async throws {
         try await withTemporaryCluster(nodes: nodes, stores: 0, nodeFsync: .always) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
-            _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(1))
+            let configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
+            _ = try await LockCluster.initialize(configuration, maximumTTL: maximumTTL)
             try await body(cluster, configuration)
         }
     }
 
     private func text(_ member: ClusterMember, _ command: RedisCommand) async throws -> String {
-        let client = RedisClient(try RedisConfiguration(url: member.url))
+        let client = RedisClient(try RedisConfiguration(patient: member.url))
         let reply = try await client.send(command.idempotent)
         await client.close()
         return reply.text ?? ""
@@ -43,8 +44,8 @@ import Testing
 
     /// With whole data and the best of discs it would be admitted at once.
     @Test func noClientAdmitsANodeThatEvicts() async throws {
-        try await withCluster { cluster, configuration in
-            let locks = try await LockCluster.connect(configuration, patience: .seconds(20))
+        try await withCluster(maximumTTL: .seconds(1)) { cluster, configuration in
+            let locks = try await LockCluster.connect(configuration, patience: .ample)
             try await eventually { locks.votingNodes >= 3 }
             let member = cluster.nodes[0]
             try await member.restart(with: Self.evicting)
@@ -61,7 +62,7 @@ import Testing
     /// As managed servers do: CONFIG is forbidden, and what INFO tells is an operator's choice.
     private func restrict(_ members: [ClusterMember], _ rights: RedisArgument...) async throws {
         for member in members {
-            let client = RedisClient(try RedisConfiguration(url: member.url))
+            let client = RedisClient(try RedisConfiguration(patient: member.url))
             let user: [RedisArgument] = ["SETUSER", "guest", "reset", "on", ">s", "~*", "&*", "+@all", "-config"]
             try await client.send(RedisCommand("ACL", arguments: user + rights))
             await client.close()
@@ -83,25 +84,25 @@ import Testing
         ]
         try await withTemporaryCluster(nodes: 3, stores: 0, nodeFsync: .always) { cluster in
             for member in cluster.nodes {
-                let client = RedisClient(try RedisConfiguration(url: member.url))
+                let client = RedisClient(try RedisConfiguration(patient: member.url))
                 let user: [RedisArgument] = ["SETUSER", "guest", "reset", "on", ">s"]
                 try await client.send(RedisCommand("ACL", arguments: user + rights))
                 await client.close()
             }
-            let guest = asGuest(try LockClusterConfiguration(urls: cluster.nodeURLs))
-            _ = try await LockCluster.initialize(guest, maximumTTL: .seconds(10))
-            let locks = try await LockCluster.connect(guest, patience: .seconds(20))
-            let held = try await locks.acquire(LockName("a"), ttl: .seconds(5))
-            async let next = locks.acquire(LockName("a"), ttl: .seconds(5), wait: .upTo(.seconds(20)))
+            let guest = asGuest(try LockClusterConfiguration(patient: cluster.nodeURLs))
+            _ = try await LockCluster.initialize(guest)
+            let locks = try await LockCluster.connect(guest, patience: .ample)
+            let held = try await locks.acquire(LockName("a"), ttl: .ample)
+            async let next = locks.acquire(LockName("a"), ttl: .ample, wait: .upTo(.ample))
             await locks.release(held)
             await locks.release(try await next)
-            await locks.release(try await locks.acquireShared(LockName("a"), ttl: .seconds(5)))
+            await locks.release(try await locks.acquireShared(LockName("a"), ttl: .ample))
             await locks.close()
             _ = try await LockCluster.held(guest)
             _ = try await LockCluster.forgetIdle(guest, olderThan: .zero)
             // Redis keeps a log of every command that a user was refused.
             for member in cluster.nodes {
-                let client = RedisClient(try RedisConfiguration(url: member.url))
+                let client = RedisClient(try RedisConfiguration(patient: member.url))
                 #expect(try await client.send(RedisCommand("ACL", "LOG")).array == [])
                 await client.close()
             }
@@ -111,21 +112,17 @@ import Testing
     @Test func aUserWithoutInfoIsToldSo() async throws {
         try await withCluster { cluster, configuration in
             try await restrict(cluster.nodes, "-info")
-            let refused = await #expect(throws: LockError.self) {
-                let locks = try await LockCluster.connect(asGuest(configuration), patience: .milliseconds(500))
-                await locks.close()
-            }
-            #expect("\(String(describing: refused))".contains("in an ACL with +info"))
+            try await LockCluster.expectRefusal(of: asGuest(configuration), saying: "in an ACL with +info")
         }
     }
 
     /// Redis Enterprise forbids INFO in scripts. The node says what is wrong, instead of waiting without a word.
     @Test func aScriptThatANodeRefusesIsNamed() async throws {
-        try await withCluster { cluster, configuration in
+        try await withCluster(maximumTTL: .seconds(1)) { cluster, configuration in
             try await restrict(cluster.nodes, "-del")
             try await cluster.nodes[0].restart(with: [ServerSetting("appendfsync", "no")])
             try await restrict([cluster.nodes[0]], "-del")
-            let locks = try await LockCluster.connect(asGuest(configuration), patience: .seconds(20))
+            let locks = try await LockCluster.connect(asGuest(configuration), patience: .ample)
             try await expectRefusal("refuses the script 'admit'", locks)
             await locks.close()
         }
@@ -135,7 +132,7 @@ import Testing
         try await withCluster { cluster, configuration in
             try await cluster.nodes[0].restart(with: Self.evicting)
             try await restrict(cluster.nodes)
-            let locks = try await LockCluster.connect(asGuest(configuration), patience: .seconds(20))
+            let locks = try await LockCluster.connect(asGuest(configuration), patience: .ample)
             try await expectRefusal("it evicts keys", locks)
             await locks.close()
         }
@@ -146,14 +143,10 @@ import Testing
             // INFO server is the least that a client needs.
             try await restrict(cluster.nodes, "-info", "+info|server")
             var guest = asGuest(configuration)
-            let refused = await #expect(throws: LockError.self) {
-                let locks = try await LockCluster.connect(guest, patience: .milliseconds(500))
-                await locks.close()
-            }
-            #expect("\(String(describing: refused))".contains("add ?eviction=never to its URL"))
+            try await LockCluster.expectRefusal(of: guest, saying: "add ?eviction=never to its URL")
             for node in guest.nodes.indices { guest.nodes[node].neverEvicts = true }
-            let locks = try await LockCluster.connect(guest, patience: .seconds(20))
-            await locks.release(try await locks.acquire(LockName("r"), ttl: .seconds(1)))
+            let locks = try await LockCluster.connect(guest, patience: .ample)
+            await locks.release(try await locks.acquire(LockName("r"), ttl: .ample))
             await locks.close()
         }
     }
@@ -162,7 +155,7 @@ import Testing
     @Test func aNodeThatHasEvictedVotesAgainOnlyAsOneThatForgot() async throws {
         try await withCluster { cluster, configuration in
             let member = cluster.nodes[0]
-            let client = RedisClient(try RedisConfiguration(url: member.url))
+            let client = RedisClient(try RedisConfiguration(patient: member.url))
             func set(_ name: RedisArgument, _ value: RedisArgument) async throws {
                 try await client.send(RedisCommand("CONFIG", "SET", name, value))
             }
@@ -178,12 +171,13 @@ import Testing
                 let filler = RedisArgument(String(repeating: "x", count: 10_000))
                 try await client.send(RedisCommand("SET", RedisArgument("filler \(number)"), filler, "EX", "100"))
             }
-            let locks = try await LockCluster.connect(configuration, patience: .seconds(20))
+            let locks = try await LockCluster.connect(configuration, patience: .ample)
             try await eventually { try await !votes(member) }
             #expect(!locks.standings[0].isVoting)
             try await set("maxmemory-policy", "noeviction")
             try await set("maxmemory", "0")
             try await expectRefusal("may have forgotten leases", locks)
+            try await member.age(by: .seconds(60))
             try await eventually { locks.votingNodes >= 3 }
             await client.close()
             await locks.close()
@@ -191,16 +185,16 @@ import Testing
     }
 
     @Test func noOperatorAdmitsANodeThatEvicts() async throws {
-        try await withCluster { cluster, configuration in
+        try await withCluster(maximumTTL: .seconds(1)) { cluster, configuration in
             let member = cluster.nodes[0]
             try await member.restart(with: Self.evicting)
             let error = await #expect(throws: AdmissionError.self) {
-                try await LockCluster.admit(0, of: configuration, floor: .fromClock, patience: .seconds(20))
+                try await LockCluster.admit(0, of: configuration, floor: .fromClock, patience: .ample)
             }
             #expect("\(String(describing: error))".contains("allkeys-lru"))
             #expect(try await !votes(member))
             try await member.restart()
-            _ = try await LockCluster.admit(0, of: configuration, floor: .fromClock, patience: .seconds(20))
+            _ = try await LockCluster.admit(0, of: configuration, floor: .fromClock, patience: .ample)
             #expect(try await votes(member))
         }
     }
@@ -210,14 +204,14 @@ import Testing
         try await withCluster(nodes: 5) { cluster, configuration in
             var swapped = configuration
             swapped.nodes.swapAt(0, 1)
-            let locks = try await LockCluster.connect(swapped, patience: .seconds(20))
+            let locks = try await LockCluster.connect(swapped, patience: .ample)
             try await eventually {
                 locks.votingNodes >= 3 && locks.standings[...1].allSatisfy { $0.reason.contains("but listed as node") }
             }
             #expect(locks.votingNodes == 3)
-            await locks.release(try await locks.acquire(LockName("r"), ttl: .seconds(1)))
+            await locks.release(try await locks.acquire(LockName("r"), ttl: .ample))
             await cluster.nodes[4].kill()
-            await #expect(throws: LockError.self) { try await locks.acquire(LockName("r"), ttl: .seconds(1)) }
+            await #expect(throws: LockError.self) { try await locks.acquire(LockName("r"), ttl: .ample) }
             await locks.close()
         }
     }
@@ -227,19 +221,9 @@ import Testing
         try await withCluster { _, configuration in
             var swapped = configuration
             swapped.nodes.swapAt(0, 1)
-            let error = await #expect(throws: LockError.self) {
-                let locks = try await LockCluster.connect(swapped, patience: .seconds(1))
-                do {
-                    _ = try await locks.acquire(LockName("r"), ttl: .seconds(1))
-                } catch {
-                    await locks.close()
-                    throw error
-                }
-                await locks.close()
-            }
-            #expect("\(String(describing: error))".contains("listed as node"), "\(String(describing: error))")
-            let locks = try await LockCluster.connect(configuration, patience: .seconds(20))
-            _ = try await locks.acquire(LockName("r"), ttl: .seconds(1), wait: .upTo(.seconds(10)))
+            try await LockCluster.expectRefusal(of: swapped, saying: "listed as node")
+            let locks = try await LockCluster.connect(configuration, patience: .ample)
+            _ = try await locks.acquire(LockName("r"), ttl: .ample, wait: .upTo(.ample))
             await locks.close()
         }
     }

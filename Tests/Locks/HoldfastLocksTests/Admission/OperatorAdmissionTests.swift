@@ -7,6 +7,7 @@ import Testing
 
 /// A majority forgets at once, and an operator brings the cluster back.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct OperatorAdmissionTests {
+    private static let maximumTTL = Duration.seconds(60)
     private let name: LockName
 
     init() throws { name = try LockName("the lock") }
@@ -16,12 +17,12 @@ import Testing
         _ body: (LocalCluster, LockClusterConfiguration, _ last: FencingToken) async throws -> Void
     ) async throws {
         try await withTemporaryCluster(nodes: 5, stores: 0) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
-            _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(1))
+            let configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
+            _ = try await LockCluster.initialize(configuration, maximumTTL: Self.maximumTTL)
             for index in 3...4 { await cluster.nodes[index].kill() }
-            let locks = try await LockCluster.connect(configuration, patience: .seconds(20))
+            let locks = try await LockCluster.connect(configuration, patience: .ample)
             var last = FencingToken(rawValue: 0)
-            for _ in 0..<7 { last = try await locks.withLock(name, ttl: .seconds(1), wait: .forever) { $0.token } }
+            for _ in 0..<7 { last = try await locks.nextToken(name) }
             await locks.close()
             for index in 3...4 { try await cluster.nodes[index].restart() }
             for index in 0...2 { try await cluster.nodes[index].restart(empty: true) }
@@ -33,7 +34,7 @@ import Testing
     private func nextToken(_ configuration: LockClusterConfiguration) async throws -> FencingToken {
         let locks = try await LockCluster.connect(configuration, patience: .seconds(60))
         do {
-            let token = try await locks.withLock(name, ttl: .seconds(1), wait: .forever) { $0.token }
+            let token = try await locks.nextToken(name)
             await locks.close()
             return token
         } catch {
@@ -44,12 +45,10 @@ import Testing
 
     @Test func tokensGoOnGrowingAboveAFloorFromTheClock() async throws {
         try await withLostMajority { cluster, configuration, last in
-            let stuck = await #expect(throws: LockError.self) {
-                try await LockCluster.connect(configuration, patience: .seconds(1))
-            }
-            let reasons = String(describing: stuck)
-            #expect(reasons.contains("it is blank: it may have forgotten leases and tokens"), "\(reasons)")
-            #expect(reasons.contains("'holdfast cluster doctor' says what to do"), "\(reasons)")
+            try await LockCluster.expectRefusal(
+                of: configuration, saying: "it is blank: it may have forgotten leases and tokens",
+                "'holdfast cluster doctor' says what to do")
+            for node in [0, 2] { try await cluster.nodes[node].age(by: Self.maximumTTL) }
 
             // Neither the survivors' word nor haste is enough.
             await #expect(throws: AdmissionError.self) {
@@ -63,7 +62,8 @@ import Testing
                 Issue.record("admitted too early: \(String(describing: hasty))")
                 return
             }
-            #expect(remaining > .zero && remaining <= .seconds(4))
+            #expect(remaining > .zero && remaining <= Self.maximumTTL + .seconds(3))
+            try await cluster.nodes[1].age(by: Self.maximumTTL)
 
             // Two at once, and once more: one admission.
             async let first = LockCluster.admit(1, of: configuration, floor: .fromClock, patience: .seconds(60))
@@ -72,13 +72,14 @@ import Testing
             let again = try await LockCluster.admit(1, of: configuration, floor: .fromOtherNodes)
             #expect(again.votedBefore && again.floor == both.map(\.floor).max())
             #expect(again.voting >= 3 && again.majority == 3)
-            #expect(both.allSatisfy { $0.floor > last.rawValue && $0.cluster.maximumTTL == .seconds(1) })
+            #expect(both.allSatisfy { $0.floor > last.rawValue && $0.cluster.maximumTTL == Self.maximumTTL })
             #expect(try await nextToken(configuration) > FencingToken(rawValue: again.floor))
         }
     }
 
     @Test func withAFloorOfZeroATokenComesAgain() async throws {
-        try await withLostMajority { _, configuration, last in
+        try await withLostMajority { cluster, configuration, last in
+            for node in cluster.nodes[...2] { try await node.age(by: Self.maximumTTL) }
             // A wrong number of the operator's. The survivors never saw a token: their own marks cannot help.
             let wrong = try await LockCluster.admit(0, of: configuration, floor: .atLeast(0), patience: .seconds(60))
             #expect(wrong.floor < last.rawValue)
@@ -91,7 +92,7 @@ import Testing
 
     @Test func whatCannotBeIsRefused() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 0) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            let configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
             func refusal(
                 _ node: Int, _ nodes: LockClusterConfiguration, _ floor: AdmissionFloor = .fromClock
             ) async -> String {
@@ -114,7 +115,7 @@ import Testing
             let negative = await refusal(0, configuration, .atLeast(-1))
             #expect(negative.contains("2^52"), "\(negative)")
             await cluster.nodes[2].kill()
-            let dead = await refusal(2, configuration)
+            let dead = await refusal(2, configuration.givingUp(on: 2))
             #expect(dead.hasPrefix("the node does not answer: 127.0.0.1:"), "\(dead)")
         }
     }

@@ -14,11 +14,10 @@ import Testing
     init() throws { name = try LockName("the lock") }
 
     @Test(.timeLimit(.minutes(2))) func tokensGrowAndTheSteadyStateTakesOneRound() async throws {
-        // Nobody counts as late, for whoever is asked then counts otherwise.
-        try await withLockCluster(configure: { $0.shortestHedgeDelay = .seconds(60) }) { _, locks in
+        try await withLockCluster { _, locks in
             var previous: FencingToken?
             for _ in 0..<50 {
-                let lease = try await locks.acquire(name, ttl: .seconds(5))
+                let lease = try await locks.acquire(name, ttl: .ample)
                 if let previous { #expect(lease.token > previous) }
                 #expect(lease.rounds == 1)
                 previous = lease.token
@@ -35,7 +34,7 @@ import Testing
                 for _ in 0..<8 {
                     group.addTask {
                         for _ in 0..<5 {
-                            try await locks.withLock(name, ttl: .seconds(5), wait: .forever) { lease in
+                            try await locks.withLock(name, ttl: .ample, wait: .forever) { lease in
                                 #expect(inside.add(1) == 1)
                                 await Task.yield()
                                 tokens.add(lease.token)
@@ -52,15 +51,14 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(2))) func aHeldLockIsRefusedWithTheTimeLeft() async throws {
-        // However slow the machine is, only the first three nodes are asked.
-        try await withLockCluster(configure: { $0.shortestHedgeDelay = .seconds(60) }) { _, locks in
-            let lease = try await locks.acquire(name, ttl: .seconds(8))
-            let error = await #expect(throws: LockError.self) { try await locks.acquire(name, ttl: .seconds(1)) }
+        try await withLockCluster(maximumTTL: .seconds(600)) { _, locks in
+            let lease = try await locks.acquire(name, ttl: .seconds(600))
+            let error = await #expect(throws: LockError.self) { try await locks.acquire(name, ttl: .ample) }
             guard case .held(_, let retryAfter?, let nodes) = error else {
                 Issue.record("not held: \(String(describing: error))")
                 return
             }
-            #expect(retryAfter > .seconds(1) && retryAfter <= .seconds(8) && nodes.count == 5)
+            #expect(retryAfter > .ample && retryAfter <= .seconds(600) && nodes.count == 5)
             #expect(lease.isValid, "the failed attempt must not have freed another's lock")
             #expect(lease.holders.count == 3)
             for place in lease.holders {
@@ -75,10 +73,10 @@ import Testing
         try await withLockCluster { cluster, locks in
             await cluster.nodes[0].kill()
             await cluster.nodes[3].kill()
-            let first = try await locks.acquire(name, ttl: .seconds(5), wait: .upTo(.seconds(10)))
+            let first = try await locks.acquire(name, ttl: .ample, wait: .upTo(.ample))
             await locks.release(first)
             await cluster.nodes[4].kill()
-            let error = await #expect(throws: LockError.self) { try await locks.acquire(name, ttl: .seconds(5)) }
+            let error = await #expect(throws: LockError.self) { try await locks.acquire(name, ttl: .ample) }
             guard case .unavailable = error else {
                 Issue.record("two of five nodes granted: \(String(describing: error))")
                 return
@@ -88,10 +86,11 @@ import Testing
 
     @Test(.timeLimit(.minutes(2))) func aRestartedNodeVotesAgainAndTokensGoOnGrowing() async throws {
         try await withLockCluster(maximumTTL: .seconds(1)) { cluster, locks in
-            let before = try await locks.withLock(name, ttl: .seconds(1)) { $0.token }
+            let before = try await locks.nextToken(name)
             // With its data it is trusted at once; empty, after the maximum TTL and with the others' floor.
             for (index, empty) in [(0, false), (1, true), (2, true)] {
                 await cluster.nodes[index].kill()
+                try await eventually { locks.votingNodes == 4 }
                 try await cluster.nodes[index].restart(empty: empty)
                 try await eventually { locks.votingNodes == 5 }
             }
@@ -99,19 +98,21 @@ import Testing
             await cluster.nodes[3].kill()
             await cluster.nodes[4].kill()
             try await eventually { locks.votingNodes == 3 }
-            let after = try await locks.withLock(name, ttl: .seconds(1), wait: .upTo(.seconds(10))) { $0.token }
+            let after = try await locks.nextToken(name)
             #expect(after > before)
         }
     }
 
     @Test(.timeLimit(.minutes(2))) func theBodyIsCancelledWhenTheLeaseIsTakenAway() async throws {
         let losses = Tally()
+        let clock = ManualClock(isRunning: true)
         try await withLockCluster(
+            runtime: clock,
             observe: { if case .lost = $0 { losses.add(1) } }
         ) { _, locks in
             let cancelled = Tally()
             let error = await #expect(throws: LockError.self) {
-                try await locks.withLock(name, ttl: .milliseconds(600)) { lease in
+                try await locks.withLock(name, ttl: .ample) { lease in
                     // Shielded, because the loss may be noticed before the last node is robbed.
                     try await locks.runtime.shielded {
                         for node in locks.nodes {
@@ -119,6 +120,7 @@ import Testing
                             try await node.client.send(RedisCommand("SET", key, "a thief", "PX", "60000"))
                         }
                     }
+                    clock.skipToRenewal(of: lease)
                     do { try await locks.runtime.sleep(for: .seconds(3600)) } catch {
                         cancelled.add(1)
                     }
@@ -138,10 +140,10 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(2))) func renewalKeepsALeaseFarBeyondItsTTL() async throws {
-        try await withLockCluster { _, locks in
-            // Long enough that a machine which stands still for a second does not lose it.
-            let renewed = try await locks.withLock(name, ttl: .seconds(2)) { lease in
-                try await eventually { lease.renewals >= 6 }
+        let clock = ManualClock(isRunning: true)
+        try await withLockCluster(runtime: clock) { _, locks in
+            let renewed = try await locks.withLock(name, ttl: .ample) { lease in
+                for _ in 0..<6 { try await locks.renew(lease, by: clock) }
                 return lease.isValid
             }
             #expect(renewed)
@@ -152,7 +154,7 @@ import Testing
         try await withLockCluster { _, locks in
             let (started, signal) = AsyncStream.makeStream(of: Void.self)
             let holder = Task {
-                try await locks.withLock(name, ttl: .seconds(10)) { _ in
+                try await locks.withLock(name, ttl: .ample) { _ in
                     signal.yield()
                     try await locks.runtime.sleep(for: .seconds(3600))
                 }
@@ -160,7 +162,7 @@ import Testing
             for await _ in started { break }
             holder.cancel()
             _ = await holder.result
-            let lease = try await locks.acquire(name, ttl: .seconds(5))
+            let lease = try await locks.acquire(name, ttl: .ample)
             await locks.release(lease)
         }
     }
@@ -177,22 +179,19 @@ import Testing
             #expect(throws: LockError.self) { try LockClusterConfiguration(urls: [urls[0], urls[0]]).validate() }
             urls.swapAt(0, 1)
             await #expect(throws: LockError.self) {
-                try await LockCluster.connect(LockClusterConfiguration(urls: urls), patience: .milliseconds(300))
+                try await LockCluster.connect(LockClusterConfiguration(patient: urls), patience: .milliseconds(300))
             }
             await #expect(throws: LockError.self) {
                 try await LockCluster.connect(
-                    LockClusterConfiguration(urls: [urls[0]]), patience: .milliseconds(300))
+                    LockClusterConfiguration(patient: [urls[0]]), patience: .milliseconds(300))
             }
         }
     }
 
     @Test(.timeLimit(.minutes(2))) func blankNodesAreNotALockCluster() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 0) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
-            let error = await #expect(throws: LockError.self) {
-                try await LockCluster.connect(configuration, patience: .milliseconds(300))
-            }
-            #expect(String(describing: error).contains("initialised"))
+            let configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
+            try await LockCluster.expectRefusal(of: configuration, saying: "initialised")
             let first = try await LockCluster.initialize(configuration)
             let second = try await LockCluster.initialize(configuration)
             #expect(second == first, "init may be repeated")

@@ -18,22 +18,27 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func nobodyHoldsLongerThanIsAllowed() async throws {
-        try await withLockCluster { _, locks in
+        let clock = ManualClock(isRunning: true)
+        try await withLockCluster(runtime: clock) { _, locks in
             let error = await #expect(throws: LockError.self) {
-                try await locks.withLock(name, ttl: .milliseconds(300), holdAtMost: .seconds(1)) { _ in
+                try await locks.withLock(name, ttl: .ample, holdAtMost: .ample * 2) { lease in
+                    for _ in 0..<4 { try await clock.renew(lease) }
+                    clock.advance(by: .ample * 2 / 3)
                     try await locks.runtime.sleep(for: .seconds(3600))
                 }
             }
             guard case .lost(_, _, let reason) = error else { return unexpected(error) }
             #expect(reason.contains("as long as was allowed"))
-            await locks.release(try await locks.acquire(name))
+            await locks.release(try await locks.acquire(name, ttl: .ample))
         }
     }
 
     @Test(.timeLimit(.minutes(1))) func aLossIsToldWhenItIsDeclaredAndOnce() async throws {
         let (losses, told) = AsyncStream.makeStream(of: Void.self)
         let count = Tally()
+        let clock = ManualClock(isRunning: true)
         try await withLockCluster(
+            runtime: clock,
             observe: { event in
                 guard case .lost = event else { return }
                 count.add(1)
@@ -41,8 +46,11 @@ import Testing
             }
         ) { _, locks in
             await #expect(throws: LockError.self) {
-                try await locks.withLock(name, ttl: .milliseconds(600)) { _ in
+                try await locks.withLock(name, ttl: .ample) { lease in
                     for node in locks.nodes { try await node.client.send(RedisCommand("FLUSHALL")) }
+                    clock.skipToRenewal(of: lease)
+                    try await eventually { locks.votingNodes < 3 }
+                    clock.advance(by: lease.ttl)
                     // A holder that does not listen to its cancellation: it is told of while it goes on.
                     await Task { for await _ in losses { break } }.value
                 }
@@ -54,48 +62,52 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func namesCanBePlainText() async throws {
         try await withLockCluster(nodes: 1) { _, locks in
             let text = "page 7"
-            #expect(try await locks.withLock(text) { $0.name.text } == text)
-            #expect(try await locks.withLock(text.prefix(4)) { $0.name.text } == "page")
-            #expect(try await locks.withLocks(["b", "a"]) { $0.names.map(\.text) } == ["a", "b"])
-            #expect(try await locks.withSharedLock("page") { $0.name.text } == "page")
-            #expect(try await locks.withSlot(of: "pool", slots: 1) { $0.name.text } == "pool#0")
-            let lease = try await locks.acquire("page")
+            #expect(try await locks.withLock(text, ttl: .ample) { $0.name.text } == text)
+            #expect(try await locks.withLock(text.prefix(4), ttl: .ample) { $0.name.text } == "page")
+            #expect(try await locks.withLocks(["b", "a"], ttl: .ample) { $0.names.map(\.text) } == ["a", "b"])
+            #expect(try await locks.withSharedLock("page", ttl: .ample) { $0.name.text } == "page")
+            #expect(try await locks.withSlot(of: "pool", slots: 1, ttl: .ample) { $0.name.text } == "pool#0")
+            let lease = try await locks.acquire("page", ttl: .ample)
             #expect(try await locks.holders(of: "page").locks.map(\.owner) == [lease.owner])
             await locks.release(lease)
             #expect(try Election("office", on: locks).name.text == "office")
-            await #expect(throws: LockError.self) { try await locks.acquire("") }
+            await #expect(throws: LockError.self) { try await locks.acquire("", ttl: .ample) }
         }
     }
 
     @Test(.timeLimit(.minutes(1))) func aTaskReentersItsOwnLock() async throws {
         let acquired = Tally()
         try await withLockCluster(observe: { if case .acquired = $0 { acquired.add(1) } }) { _, locks in
-            let tokens = try await locks.withLock(name) { outer in
-                try await locks.withLock(other) { _ in
-                    async let child = locks.withLock(name, reentrant: true) { $0.token }
-                    let shared = try await locks.withSharedLock(name, reentrant: true) { $0.token.rawValue }
+            let tokens = try await locks.withLock(name, ttl: .ample) { outer in
+                try await locks.withLock(other, ttl: .ample) { _ in
+                    async let child = locks.withLock(name, ttl: .ample, reentrant: true) { $0.token }
+                    let shared = try await locks.withSharedLock(name, ttl: .ample, reentrant: true) {
+                        $0.token.rawValue
+                    }
                     let inner = try await child
-                    await #expect(throws: LockError.self, "without asking for it") { try await locks.acquire(name) }
+                    await #expect(throws: LockError.self, "without asking for it") {
+                        try await locks.acquire(name, ttl: .ample)
+                    }
                     return [outer.token.rawValue, inner.rawValue, shared]
                 }
             }
             #expect(Set(tokens).count == 1)
             #expect(acquired.value == 2)
-            try await locks.withLock(name, reentrant: true) { _ in }
+            try await locks.withLock(name, ttl: .ample, reentrant: true) { _ in }
             #expect(acquired.value == 3, "what nobody holds is acquired")
         }
     }
 
     @Test(.timeLimit(.minutes(1))) func whatWouldWaitForItselfIsRefused() async throws {
         try await withLockCluster { _, locks in
-            try await locks.withLock(name) { _ in
+            try await locks.withLock(name, ttl: .ample) { _ in
                 _ = await #expect(throws: LockError.self) {
-                    try await locks.withLocks([name, other], wait: .forever, reentrant: true) { _ in }
+                    try await locks.withLocks([name, other], ttl: .ample, wait: .forever, reentrant: true) { _ in }
                 }
             }
-            try await locks.withSharedLock(name) { _ in
+            try await locks.withSharedLock(name, ttl: .ample) { _ in
                 _ = await #expect(throws: LockError.self) {
-                    try await locks.withLock(name, wait: .forever, reentrant: true) { _ in }
+                    try await locks.withLock(name, ttl: .ample, wait: .forever, reentrant: true) { _ in }
                 }
             }
         }
@@ -106,9 +118,11 @@ import Testing
             let entered = Tally()
             let refused = Tally()
             await #expect(throws: LockError.self) {
-                try await locks.withLock(name) { lease in
+                try await locks.withLock(name, ttl: .ample) { lease in
                     lease.lose("for the test")
-                    do { _ = try await locks.withLock(name, reentrant: true) { _ in entered.add(1) } } catch {
+                    do {
+                        _ = try await locks.withLock(name, ttl: .ample, reentrant: true) { _ in entered.add(1) }
+                    } catch {
                         refused.add(1)
                     }
                 }
@@ -120,10 +134,10 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aTaskThatOutlivesTheScopeAcquiresAnew() async throws {
         try await withLockCluster { _, locks in
             let (ended, end) = AsyncStream.makeStream(of: Void.self)
-            let (outer, late) = try await locks.withLock(name) { lease in
+            let (outer, late) = try await locks.withLock(name, ttl: .ample) { lease in
                 let late = Task {
                     for await _ in ended {}
-                    return try await locks.withLock(name, wait: .forever, reentrant: true) { $0.token }
+                    return try await locks.withLock(name, ttl: .ample, wait: .forever, reentrant: true) { $0.token }
                 }
                 return (lease.token, late)
             }

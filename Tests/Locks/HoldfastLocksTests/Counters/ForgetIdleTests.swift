@@ -12,7 +12,7 @@ import Testing
     /// Acquires and releases, and waits until no node keeps the lock.
     @discardableResult
     private func cycle(_ locks: LockCluster, _ name: LockName) async throws -> Lease {
-        let lease = try await locks.acquire(name, wait: .forever)
+        let lease = try await locks.acquire(name, ttl: .ample, wait: .forever)
         await locks.release(lease)
         for node in locks.nodes {
             while try await node.client.send(RedisCommand("GET", locks.keys.owner(name))).text == lease.owner {}
@@ -44,7 +44,7 @@ import Testing
                         var turns = 0
                         // Not with `withLock`, which would pass the lock on, so that it is hardly ever free.
                         while turns < 30 || forgotten.value == 0 {
-                            let lease = try await locks.acquire(names[worker % 3], wait: .forever)
+                            let lease = try await locks.acquire(names[worker % 3], ttl: .ample, wait: .forever)
                             log.add(lease)
                             await locks.release(lease)
                             turns += 1
@@ -88,7 +88,7 @@ import Testing
     @Test func aHeldLocksCounterStaysAndANodeThatMayNotVoteIsLeftAlone() async throws {
         try await withLockCluster(nodes: 3, configure: { $0.asks = .all }) { cluster, locks in
             let name = try LockName("held")
-            let lease = try await locks.acquire(name, ttl: .seconds(20))
+            let lease = try await locks.acquire(name, ttl: .ample)
             for node in locks.nodes {
                 while try await node.client.send(RedisCommand("GET", locks.keys.owner(name))).text != lease.owner {}
             }
@@ -103,7 +103,7 @@ import Testing
             try await node.send(RedisCommand("HSET", locks.keys.node, "vote", another))
             #expect(try await forget(locks, name, on: 0) == [-1, 0])
             await cluster.nodes[1].kill()
-            let partial = try await LockCluster.forgetIdle(locks.configuration, olderThan: .zero)
+            let partial = try await LockCluster.forgetIdle(locks.configuration.givingUp(on: 1), olderThan: .zero)
             #expect(partial.nodes.map { $0.failure == nil } == [false, false, true])
             #expect(partial.nodes[0].failure?.message == "it is not admitted to vote")
             #expect(!partial.sweptMajority && partial.nodes[2].forgotten == 1)
@@ -182,7 +182,7 @@ import Testing
             #expect(sweep.nodes[0].forgotten == 3000)
             #expect(sweep.nodes[0].failure?.code == .server, "the counter that is none is told of")
             #expect(try await client.send(RedisCommand("DBSIZE")).integer == 4)
-            let lease = try await locks.acquire(LockName("n7"))
+            let lease = try await locks.acquire(LockName("n7"), ttl: .ample)
             #expect(lease.token > FencingToken(rawValue: 3000))
             await #expect(throws: LockError.self) {
                 try await LockCluster.forgetIdle(locks.configuration, olderThan: .seconds(-1))

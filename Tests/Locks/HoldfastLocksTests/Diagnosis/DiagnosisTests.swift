@@ -12,11 +12,11 @@ import Testing
         _ body: (LocalCluster, LockClusterConfiguration, [RedisClient]) async throws -> Void
     ) async throws {
         try await withTemporaryCluster(nodes: count, stores: 0) { cluster in
-            var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            var configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
             configuration.asks = .all
             _ = try await LockCluster.initialize(configuration, maximumTTL: maximumTTL)
             let clients = configuration.nodes.map { RedisClient($0) }
-            for client in clients { try await client.ready(within: .seconds(20)) }
+            for client in clients { try await client.ready(within: .ample) }
             try await body(cluster, configuration, clients)
             for client in clients { await client.close() }
         }
@@ -44,7 +44,7 @@ import Testing
 
     @Test func aHealthyClusterIsWellAndNothingIsChanged() async throws {
         try await withNodes { _, configuration, clients in
-            let locks = try await LockCluster.connect(configuration, patience: .seconds(20))
+            let locks = try await LockCluster.connect(configuration, patience: .ample)
             try await eventually { locks.votingNodes >= 3 }
             let lease = try await locks.acquire(LockName("page"), ttl: .seconds(60))
             for client in clients {
@@ -103,20 +103,21 @@ import Testing
             // The first two are exchanged; the third is the second once more, under another name.
             let urls = cluster.nodeURLs
             let twin = urls[1].replacing("127.0.0.1", with: "localhost")
-            let twice = try LockClusterConfiguration(urls: [urls[0], urls[1], twin])
+            let twice = try LockClusterConfiguration(patient: [urls[0], urls[1], twin])
             let found = complaints(try await LockCluster.diagnose(twice))
             #expect(found.isSuperset(of: ["identity all error", "record 2 error"]), "\(found)")
-            let swapped = try LockClusterConfiguration(urls: [urls[1], urls[0], urls[2]])
+            let swapped = try LockClusterConfiguration(patient: [urls[1], urls[0], urls[2]])
             let exchanged = try await LockCluster.diagnose(swapped)
             #expect(complaints(exchanged).isSuperset(of: ["record 0 error", "record 1 error"]))
             #expect(exchanged.nodes[0].standing == "it is node 1 of the cluster, but listed as node 0")
-            let fewer = complaints(try await LockCluster.diagnose(LockClusterConfiguration(urls: [urls[0], urls[1]])))
+            let fewer = complaints(
+                try await LockCluster.diagnose(LockClusterConfiguration(patient: [urls[0], urls[1]])))
             #expect(fewer.isSuperset(of: ["quorum all warning", "descriptor all error"]), "\(fewer)")
             try await clients[2].send(RedisCommand("HSET", "holdfast:node", "cluster", "another"))
-            let torn = try await LockCluster.diagnose(LockClusterConfiguration(urls: urls))
+            let torn = try await LockCluster.diagnose(LockClusterConfiguration(patient: urls))
             #expect(
                 torn.findings.contains { $0.node == 2 && $0.what.hasPrefix("it belongs to the lock cluster another") })
-            let two = try LockClusterConfiguration(urls: [urls[0], urls[1]])
+            let two = try LockClusterConfiguration(patient: [urls[0], urls[1]])
             try await clients[0].send(RedisCommand("HSET", "holdfast:node", "nodes", "2"))
             try await clients[1].send(RedisCommand("HSET", "holdfast:node", "nodes", "2", "cluster", "third"))
             let tie = try await LockCluster.diagnose(two).findings.first { $0.check == .descriptor }
@@ -198,7 +199,7 @@ import Testing
         try await withTemporaryCluster(nodes: 2, stores: 0) { cluster in
             let peer = try RudePeer(manner)
             defer { peer.close() }
-            var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs + [peer.url])
+            var configuration = try LockClusterConfiguration(patient: cluster.nodeURLs + [peer.url])
             configuration.nodes[2].connectTimeout = .milliseconds(300)
             configuration.nodes[2].commandTimeout = .milliseconds(300)
             let diagnosis = try await LockCluster.diagnose(configuration)
@@ -212,7 +213,9 @@ import Testing
         try await withNodes { cluster, configuration, _ in
             await cluster.nodes[0].kill()
             await cluster.nodes[1].pause()
-            let diagnosis = try await LockCluster.diagnose(configuration)
+            var hasty = configuration.givingUp(on: 0, 1)
+            hasty.nodes[1].commandTimeout = .milliseconds(300)
+            let diagnosis = try await LockCluster.diagnose(hasty)
             cluster.nodes[1].resume()
             let found = complaints(diagnosis)
             #expect(found.isSuperset(of: ["reachable 0 error", "reachable 1 error", "quorum all error"]), "\(found)")

@@ -14,7 +14,7 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func oneLeadsAndTheNextHasALaterTerm() async throws {
         try await withLockCluster { _, locks in
-            let election = Election(name, on: locks)
+            let election = Election(name, on: locks, ttl: .ample)
             #expect(await election.leader() == nil)
             let first = try await election.lead(as: "ann") { leadership in
                 let seen = await election.leader()
@@ -55,10 +55,11 @@ import Testing
         try await withLockCluster { _, locks in
             let election = Election(name, on: locks, ttl: .seconds(50))
             // Holds the office and is never heard of again.
-            let request = LockRequest(name, ttl: .milliseconds(500), label: "dead")
+            let request = LockRequest(name, ttl: .ample, label: "dead")
             let dead = try await locks.take(request, wait: .none)
             var changes = election.changes().makeAsyncIterator()
             #expect(await changes.next() == Leader(candidate: "dead", term: dead.token))
+            _ = try await locks.onEachNode(RedisCommand("PEXPIRE", locks.keys.owner(name), 100))
             let heir = Task {
                 try await election.lead(as: "heir") { _ in try await locks.runtime.sleep(for: .seconds(3600)) }
             }
@@ -71,15 +72,18 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func whoLosesTheOfficeCampaignsAgain() async throws {
-        try await withLockCluster { _, locks in
-            let election = Election(name, on: locks, ttl: .milliseconds(600))
+        let clock = ManualClock(isRunning: true)
+        try await withLockCluster(runtime: clock) { _, locks in
+            let election = Election(name, on: locks, ttl: .ample)
             let times = Tally()
             let terms = try await election.lead(as: "ann", campaignAgain: true) { leadership in
                 guard times.add(1) < 3 else { return leadership.term }
-                for node in locks.nodes {
-                    try await node.client.send(RedisCommand("SET", locks.keys.owner(name), "thief", "PX", "300"))
-                }
-                try await locks.runtime.sleep(for: .seconds(3600))
+                let key = locks.keys.owner(name)
+                // Shielded, because the loss may be noticed before the last node is robbed.
+                _ = try await locks.runtime.shielded { try await locks.onEachNode(RedisCommand("SET", key, "thief")) }
+                clock.advance(by: election.ttl / 3)
+                try? await locks.runtime.sleep(for: .seconds(3600))
+                _ = try await locks.runtime.shielded { try await locks.onEachNode(RedisCommand("DEL", key)) }
                 return leadership.term
             }
             #expect(times.value == 3 && terms.rawValue >= 3)
@@ -88,7 +92,7 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func theStreamEndsWithTheCluster() async throws {
         try await withLockCluster { _, locks in
-            let election = Election(name, on: locks)
+            let election = Election(name, on: locks, ttl: .ample)
             let watching = Task { for await _ in election.changes() {} }
             try await eventually {
                 let channel = RedisArgument(locks.keys.channel(name))
@@ -102,7 +106,7 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func aCandidateNeedsAName() async throws {
         try await withLockCluster(nodes: 1, configure: { $0.label = "" }) { _, locks in
-            let election = Election(name, on: locks)
+            let election = Election(name, on: locks, ttl: .ample)
             await #expect(throws: LockError.self) { try await election.lead { _ in } }
             await #expect(throws: LockError.self) { try await election.lead(as: "a\nb") { _ in } }
         }

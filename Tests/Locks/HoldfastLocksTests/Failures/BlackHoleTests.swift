@@ -13,6 +13,8 @@ import Testing
     /// The cost of a silent minority is counted, not timed: a cycle waits for no timer.
     @Test(.timeLimit(.minutes(2))) func everyMaskOfSilentNodes() async throws {
         try await withFailureStage(configure: { $0.asks = .all }) { stage in
+            // No time limit is due, so none of them sets a timer anew.
+            stage.runtime.clock.pause()
             try await stage.withAnother({ $0.nodeTimeout = .milliseconds(30) }) { hasty in
                 for mask in 0..<32 {
                     let silent = FailureStage.nodes(of: mask)
@@ -73,7 +75,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aHolderRenewsWhileAMinorityIsSilent() async throws {
         try await withFailureStage { stage in
             for node in [0, 2] { #expect(await stage.cluster.nodes[node].pause()) }
-            let isValid = try await stage.locks.withLock(stage.name, ttl: .seconds(30)) { lease in
+            let isValid = try await stage.locks.withLock(stage.name, ttl: .ample) { lease in
                 for _ in 0..<4 { try await stage.renew(lease) }
                 return lease.isValid
             }
@@ -85,18 +87,27 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aSilenceThatWasNoticedIsNotWaitedFor() async throws {
         let impatient = { (configuration: inout LockClusterConfiguration) in
             configuration.asks = .all
-            for node in 0..<5 { configuration.nodes[node].commandTimeout = .milliseconds(200) }
+            for node in 0..<5 {
+                configuration.nodes[node].commandTimeout = .seconds(30)
+                // A connection reads the clock four times in this span.
+                configuration.nodes[node].idleCheckInterval = .milliseconds(200)
+            }
         }
         try await withFailureStage(configure: impatient) { stage in
             for (silent, isEnough) in [([0, 1], true), ([2], false)] {
                 for node in silent { #expect(await stage.cluster.nodes[node].pause()) }
-                // An answer must be due for a silence to be noticed.
-                if let lease = try? await stage.locks.acquire(stage.name, ttl: .seconds(50)) {
-                    await stage.locks.release(lease)
+                let answering = Array(stage.locks.nodes[(isEnough ? 2 : 3)...])
+                try await stage.runtime.clock.pace(by: .seconds(1), with: answering) {
+                    // An answer must be due for a silence to be noticed.
+                    if let lease = try? await stage.locks.acquire(stage.name, ttl: .seconds(50)) {
+                        await stage.locks.release(lease)
+                    }
+                    try await eventually { stage.locks.votingNodes == answering.count }
                 }
-                try await eventually { stage.locks.votingNodes == (isEnough ? 3 : 2) }
                 let (locks, name) = (stage.locks, stage.name)
-                let (result, traces) = await Watch.over { await locks.release(try await locks.acquire(name)) }
+                let (result, traces) = await Watch.over {
+                    await locks.release(try await locks.acquire(name, ttl: .ample))
+                }
                 #expect(traces.counts.firedTimers.value == 0 && traces.counts.sleeps.value == 0)
                 #expect(isEnough == ((try? result.get()) != nil))
             }

@@ -46,7 +46,7 @@ import Testing
             try await fill([0, 1, 2], stage, limit: "0")
 
             // A lease from before is renewed and freed where nothing more can be stored.
-            try await stage.locks.withLock(stage.name, ttl: .seconds(30)) { lease in
+            try await stage.locks.withLock(stage.name, ttl: .ample) { lease in
                 try await fill([0, 1, 2, 3, 4], stage)
                 try await stage.renew(lease)
                 #expect(lease.isValid)
@@ -75,12 +75,12 @@ import Testing
                 try await eventually { stage.locks.standings[node].reason.contains("node 0") }
             }
             // Looked at afresh by a client that never knew them.
-            let another = try await LockCluster.connect(stage.configuration, patience: .seconds(20))
+            let another = try await LockCluster.connect(stage.configuration, patience: .ample)
             try await eventually { another.votingNodes == 3 && another.standings[1].reason.contains("node 0") }
             await another.close()
             stage.link(4).cut()
             try await eventually { stage.locks.votingNodes == 2 }
-            await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name) }
+            await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name, ttl: .ample) }
         }
     }
 
@@ -126,7 +126,7 @@ import Testing
             for node in [0, 3] { try await stage.witness.send(node, RedisCommand("RPUSH", key, "strange")) }
             try await cycle(stage)
             try await stage.witness.send(4, RedisCommand("RPUSH", key, "strange"))
-            let error = await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name) }
+            let error = await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name, ttl: .ample) }
             guard case .held(_, retryAfter: nil, _) = error else {
                 Issue.record("\(String(describing: error))")
                 return

@@ -13,7 +13,7 @@ import Testing
         try await withFailureStage { stage in
             let (locks, name) = (stage.locks, stage.name)
             let (result, traces) = await Watch.over {
-                try await locks.withLock(name, ttl: .seconds(30), wait: .forever) { lease in
+                try await locks.withLock(name, ttl: .ample, wait: .forever) { lease in
                     try await stage.renew(lease)
                     return lease.isValid
                 }
@@ -27,13 +27,16 @@ import Testing
     /// The client stands still; its lease ends at the nodes, another comes; then it wakes and goes on.
     @Test(.timeLimit(.minutes(1))) func aClientThatWakesAfterItsLeaseIsToldAndHarmsNobody() async throws {
         try await withFailureStage { stage in
-            try await stage.withAnother { another in
+            try await stage.withAnother({ $0.shortestHedgeDelay = .ample }) { another in
+                // No renewal comes before the test lets it.
+                stage.runtime.clock.pause()
                 let next = Task { [stage] in
                     try await stage.locks.withLock(stage.name, ttl: .seconds(50)) { lease in
                         for node in 0..<5 { stage.link(node).hold(requests: true, replies: true) }
                         try await stage.witness.expire(stage.name)
                         let next = try await another.acquire(stage.name, ttl: .seconds(50))
                         stage.runtime.clock.advance(by: .seconds(51))
+                        stage.runtime.clock.resume()
                         #expect(!lease.isValid)
                         #expect(throws: LockError.self) { try lease.checkValid() }
                         #expect(next.token > lease.token)
@@ -59,9 +62,9 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func anAttemptThatSleptForItsTTLReturnsNoLease() async throws {
         try await withFailureStage { stage in
             for node in 0..<5 { stage.link(node).hold(replies: true) }
-            let attempt = Task { try await stage.locks.acquire(stage.name, ttl: .seconds(20)) }
+            let attempt = Task { try await stage.locks.acquire(stage.name, ttl: .ample) }
             try await eventually { try await stage.witness.owners(stage.name).allSatisfy { $0 != nil } }
-            stage.runtime.clock.advance(by: .seconds(21))
+            stage.runtime.clock.advance(by: .ample + .seconds(1))
             for node in 0..<5 { stage.link(node).heal() }
             let error = await #expect(throws: LockError.self) { try await attempt.value }
             guard case .unavailable = error else {
@@ -75,8 +78,11 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func aShortStandstillIsMadeUpForByTheNextRenewal() async throws {
         try await withFailureStage { stage in
+            // No renewal comes before the test lets it.
+            stage.runtime.clock.pause()
             let isValid = try await stage.locks.withLock(stage.name, ttl: .seconds(50)) { lease in
                 stage.runtime.clock.advance(by: .seconds(30))
+                stage.runtime.clock.resume()
                 try await eventually { lease.renewals == 1 }
                 return lease.isValid
             }

@@ -40,11 +40,7 @@ struct FailureStage {
     }
 
     /// Lets the time of the next renewal come, and waits until it is done.
-    func renew(_ lease: Lease) async throws {
-        let before = lease.renewals
-        runtime.clock.advance(by: lease.ttl / 3)
-        try await eventually { lease.renewals > before }
-    }
+    func renew(_ lease: Lease) async throws { try await runtime.clock.renew(lease) }
 
     /// Waits until all that this client has sent is executed. Its connections must stand.
     func settle(_ locks: LockCluster? = nil) async throws {
@@ -60,11 +56,9 @@ func withFailureStage(
     _ body: (FailureStage) async throws -> Void
 ) async throws {
     try await withTemporaryCluster(nodes: nodes, stores: 0, nodeFsync: fsync) { cluster in
-        var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+        var configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
         _ = try await LockCluster.initialize(configuration, maximumTTL: maximumTTL)
-        configuration.nodeTimeout = .seconds(50)
         for node in configuration.nodes.indices {
-            configuration.nodes[node].commandTimeout = .seconds(50)
             configuration.nodes[node].firstBackoff = .milliseconds(2)
             configuration.nodes[node].maximumBackoff = .milliseconds(20)
         }

@@ -17,7 +17,7 @@ import Testing
     /// Lets readers come and go until one has a larger token than `first`, and so has raised a majority's counters.
     private func raiseCounters(above first: Lease, _ locks: LockCluster) async throws {
         try await eventually {
-            let reader = try await locks.acquireShared(first.name)
+            let reader = try await locks.acquireShared(first.name, ttl: .ample)
             await locks.release(reader)
             return reader.token.rawValue > first.token.rawValue
         }
@@ -63,7 +63,7 @@ import Testing
                 let error = await #expect(throws: LockError.self) {
                     try await read(stage) { lease in
                         try await stage.witness.expire(stage.name, at: [0])
-                        let writer = try await other.acquire(stage.name)
+                        let writer = try await other.acquire(stage.name, ttl: .ample)
                         #expect(writer.token > lease.token)
                         await other.release(writer)
                         stage.link(2).heal()

@@ -47,7 +47,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aMajorityThatDiesAfterGrantingBlocksForItsTTLAtMost() async throws {
         try await withFailureStage { stage in
             let victims = [0, 1, 2]
-            let result = try await killAfterGranting(victims, stage, ttl: .seconds(1))
+            let result = try await killAfterGranting(victims, stage, ttl: .ample)
             guard case .failure(LockError.unavailable(_, let outcomes)) = result else {
                 Issue.record("\(result)")
                 return
@@ -58,6 +58,7 @@ import Testing
             for node in victims { try await stage.cluster.nodes[node].restart() }
             try await eventually { stage.locks.votingNodes == 5 }
             let latest = try await stage.witness.counter(stage.name, at: 0)
+            try await stage.witness.hasten(stage.name, endingWithin: .ample)
             let lease = try await stage.locks.acquire(stage.name, ttl: .seconds(50), wait: .forever)
             #expect(lease.token.rawValue > latest)
             await stage.locks.release(lease)

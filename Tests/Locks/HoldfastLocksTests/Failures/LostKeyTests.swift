@@ -14,6 +14,8 @@ import Testing
     ) async throws {
         for node in [3, 4] { stage.link(node).cut() }
         try await eventually { stage.locks.votingNodes == 3 }
+        // No renewal comes before the test lets it.
+        stage.runtime.clock.pause()
         try await stage.locks.withLock(stage.name, ttl: .seconds(30), body)
     }
 
@@ -42,6 +44,7 @@ import Testing
                         // It cannot be renewed any more, and its time ends.
                         stage.runtime.clock.advance(by: .seconds(11))
                         stage.runtime.clock.advance(by: .seconds(20))
+                        stage.runtime.clock.resume()
                         while !Task.isCancelled { await Task.yield() }
                     }
                 }
@@ -61,6 +64,8 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aLeaseIsNotRevivedOverATenureInBetween() async throws {
         try await withFailureStage { stage in
             try await stage.withAnother { another in
+                // No renewal comes before the test lets it.
+                stage.runtime.clock.pause()
                 let error = await #expect(throws: LockError.self) {
                     try await stage.locks.withLock(stage.name, ttl: .seconds(30)) { _ in
                         try await stage.witness.expire(stage.name)
@@ -68,6 +73,7 @@ import Testing
                         await another.release(between)
                         try await stage.settle(another)
                         stage.runtime.clock.advance(by: .seconds(11))
+                        stage.runtime.clock.resume()
                         while !Task.isCancelled { await Task.yield() }
                     }
                 }

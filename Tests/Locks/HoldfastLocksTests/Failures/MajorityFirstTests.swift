@@ -20,7 +20,6 @@ import Testing
                 $0.asks = .majority
                 // Longer than a test may take: whoever waits for it fails.
                 $0.nodeTimeout = .seconds(90)
-                for node in $0.nodes.indices { $0.nodes[node].commandTimeout = .seconds(600) }
                 if !hedges { $0.shortestHedgeDelay = .seconds(45) }
             }, body)
     }
@@ -247,7 +246,7 @@ import Testing
                 stage.runtime.at(LockPoint.asking) {
                     attempt.cancel()
                     // The cancelled attempt gives back meanwhile, while the strand is kept from sending it.
-                    let limit = stage.runtime.now.advanced(by: .seconds(10))
+                    let limit = stage.runtime.now.advanced(by: .ample)
                     while dispatcher.waiting == 0, stage.runtime.now < limit { sched_yield() }
                     #expect(dispatcher.waiting > 0, "the release did not line up")
                 }
@@ -267,8 +266,10 @@ import Testing
     /// Its release must reach also those who were told of it later: without that they would keep it for its TTL.
     @Test(.timeLimit(.minutes(1))) func aLeaseThatLivesOnIsToldToAll() async throws {
         try await withStage { stage in
+            stage.runtime.clock.pause()
             try await stage.locks.withLock(stage.name, ttl: .seconds(500)) { lease in
                 #expect(lease.holders.count == 3)
+                stage.runtime.clock.resume()
                 // Long before the time of its renewal.
                 try await eventually { lease.renewals == 1 }
                 #expect(lease.holders.count == 5)
@@ -295,7 +296,9 @@ import Testing
                     let lease = try await mine.acquire(stage.name, ttl: .seconds(50))
                     #expect(lease.token > latest)
                     latest = lease.token
-                    let error = await #expect(throws: LockError.self) { try await other.acquire(stage.name) }
+                    let error = await #expect(throws: LockError.self) {
+                        try await other.acquire(stage.name, ttl: .ample)
+                    }
                     guard case .held = error else { return unexpected(error) }
                     await mine.release(lease)
                     try await stage.settle(mine)

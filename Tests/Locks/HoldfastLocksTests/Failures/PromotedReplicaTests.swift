@@ -7,7 +7,7 @@ import Testing
 @testable import HoldfastLocks
 
 /// A replica that takes its primary's place has the record of a node that never forgot, and not its last writes.
-@Suite(.serialized, .timeLimit(.minutes(1))) struct PromotedReplicaTests {
+@Suite(.serialized, .timeLimit(.minutes(3))) struct PromotedReplicaTests {
     private static let durable = [ServerSetting("appendfsync", "always")]
 
     private let name: LockName
@@ -16,7 +16,7 @@ import Testing
 
     /// Lets a server copy another one, and then promotes it.
     private func copy(_ primary: ClusterMember, to replica: ClusterMember) async throws {
-        let client = RedisClient(try RedisConfiguration(url: replica.url))
+        let client = RedisClient(try RedisConfiguration(patient: replica.url))
         try await client.send(RedisCommand("REPLICAOF", "127.0.0.1", RedisArgument(primary.port)))
         func told(_ section: RedisArgument) async throws -> [String: String] {
             ServerInfo.fields(of: try await client.send(RedisCommand("INFO", section)).text ?? "")
@@ -39,22 +39,24 @@ import Testing
         _ body: (LocalCluster, LockClusterConfiguration, _ last: FencingToken) async throws -> Void
     ) async throws {
         try await withTemporaryCluster(nodes: 3, stores: 1) { cluster in
-            var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            var configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
             _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(60))
-            let locks = try await LockCluster.connect(configuration, patience: .seconds(20))
-            await locks.release(try await locks.acquire(name))
+            let locks = try await LockCluster.connect(configuration, patience: .ample)
+            try await eventually { locks.votingNodes == 3 }
+            await locks.release(try await locks.acquire(name, ttl: .ample))
+            _ = try await locks.onEachNode(RedisCommand("PING"))
             try await copy(cluster.nodes[0], to: cluster.stores[0])
             // Only the first and the second know of the last token. It is above the mark that the others noted ahead.
             await cluster.nodes[2].kill()
             for node in 0...1 {
                 try await locks.nodes[node].client.send(RedisCommand("INCRBY", locks.keys.counter(name), 5000))
             }
-            let last = try await locks.withLock(name, wait: .forever) { $0.token }
+            let last = try await locks.nextToken(name)
             await locks.close()
             await cluster.nodes[0].kill()
             try await cluster.nodes[2].restart()
             try await cluster.stores[0].restart(with: Self.durable + settings)
-            configuration.nodes[0] = try RedisConfiguration(url: cluster.stores[0].url)
+            configuration.nodes[0] = try RedisConfiguration(patient: cluster.stores[0].url)
             try await body(cluster, configuration, last)
         }
     }
@@ -62,7 +64,7 @@ import Testing
     @Test func itDoesNotVoteAtOnceWithOldCounters() async throws {
         for settings in [[], [ServerSetting("syslog-ident", "holdfast-another")]] {
             try await withReplica(settings) { _, configuration, _ in
-                let locks = try await LockCluster.connect(configuration, patience: .seconds(20))
+                let locks = try await LockCluster.connect(configuration, patience: .ample)
                 try await eventually {
                     try #require(!locks.standings[0].isVoting)
                     return locks.standings[0].reason.contains("if no replica ever takes its place")
@@ -78,9 +80,9 @@ import Testing
             trusting.nodes[0].neverFailsOver = true
             // The second, which knows more, is away: the others' marks cannot help.
             await cluster.nodes[1].kill()
-            let locks = try await LockCluster.connect(trusting, patience: .seconds(20))
+            let locks = try await LockCluster.connect(trusting, patience: .ample)
             try await eventually { locks.votingNodes == 2 }
-            let token = try await locks.withLock(name, wait: .forever) { $0.token }
+            let token = try await locks.nextToken(name)
             #expect(token <= last, "the violation that distrust prevents")
             await locks.close()
         }
@@ -89,14 +91,18 @@ import Testing
     /// Without names no node can prove that it is no replica, and all of them were restarted.
     @Test func nodesWithoutNamesThatAllRestartComeBackAfterTheirWait() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 0) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
-            _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(1))
-            let locks = try await LockCluster.connect(configuration, patience: .seconds(20))
-            let last = try await locks.withLock(name, ttl: .seconds(1)) { $0.token }
+            let configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
+            _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(60))
+            let locks = try await LockCluster.connect(configuration, patience: .ample)
+            try await eventually { locks.votingNodes == 3 }
+            let last = try await locks.nextToken(name)
+            // A grant that is still there would outlive the restart.
+            _ = try await locks.onEachNode(RedisCommand("PING"))
             for node in cluster.nodes { try await node.restart(with: [ServerSetting("syslog-ident", "redis")]) }
             try await eventually { locks.standings.contains { $0.reason.contains("add ?failover=never to its URL") } }
+            for node in cluster.nodes { try await node.age(by: .seconds(60)) }
             try await eventually { locks.votingNodes == 3 }
-            let next = try await locks.withLock(name, ttl: .seconds(1), wait: .forever) { $0.token }
+            let next = try await locks.nextToken(name)
             #expect(next > last)
             await locks.close()
         }

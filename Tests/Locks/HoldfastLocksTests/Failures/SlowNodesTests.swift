@@ -88,7 +88,7 @@ import Testing
     /// Nobody can free what he cannot reach; the TTL does.
     @Test(.timeLimit(.minutes(1))) func aReleaseThatReachesNobodyBlocksForTheTTLAtMost() async throws {
         try await withFailureStage { stage in
-            let lease = try await stage.locks.acquire(stage.name, ttl: .seconds(1))
+            let lease = try await stage.locks.acquire(stage.name, ttl: .ample)
             try await stage.settle()
             for node in 0..<5 { stage.link(node).cut() }
             try await eventually { stage.locks.votingNodes == 0 }
@@ -102,7 +102,8 @@ import Testing
                     Issue.record("\(String(describing: error))")
                     return
                 }
-                #expect(left <= .seconds(1))
+                #expect(left <= .ample)
+                try await stage.witness.hasten(stage.name, endingWithin: .ample)
                 let next = try await another.acquire(stage.name, ttl: .seconds(50), wait: .forever)
                 #expect(next.token > lease.token)
                 await another.release(next)

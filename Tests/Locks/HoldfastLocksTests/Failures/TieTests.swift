@@ -11,7 +11,7 @@ import Testing
         try await withFailureStage(nodes: nodes) { stage in
             for node in 0..<nodes / 2 { stage.link(node).cut() }
             try await eventually { stage.locks.votingNodes == nodes / 2 }
-            let error = await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name) }
+            let error = await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name, ttl: .ample) }
             guard case .unavailable = error else {
                 Issue.record("\(String(describing: error))")
                 return
@@ -53,7 +53,7 @@ import Testing
             for node in [1, 3] {
                 try await stage.witness.send(node, RedisCommand("SET", key, "another", "PX", "50000"))
             }
-            let error = await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name) }
+            let error = await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name, ttl: .ample) }
             guard case .held = error else {
                 Issue.record("\(String(describing: error))")
                 return

@@ -1,5 +1,6 @@
 import HoldfastCluster
 import HoldfastRedis
+import HoldfastRuntime
 
 @testable import HoldfastLocks
 
@@ -11,11 +12,11 @@ struct Witness {
     init(_ cluster: LocalCluster, _ keys: LockKeys) async throws {
         self.keys = keys
         clients = try cluster.nodeURLs.map { url in
-            var configuration = try RedisConfiguration(url: url)
+            var configuration = try RedisConfiguration(patient: url)
             configuration.maximumBackoff = .milliseconds(20)
             return RedisClient(configuration)
         }
-        for client in clients { try await client.ready(within: .seconds(20)) }
+        for client in clients { try await client.ready(within: .ample) }
     }
 
     func close() async {
@@ -64,6 +65,15 @@ struct Witness {
     /// As if its time had come.
     func expire(_ name: LockName, at nodes: [Int]? = nil) async throws {
         for node in nodes ?? Array(clients.indices) { try await send(node, RedisCommand("DEL", keys.owner(name))) }
+    }
+
+    /// Lets the lock end soon by itself, where it has a TTL of at most `ttl`.
+    func hasten(_ name: LockName, endingWithin ttl: Duration) async throws {
+        for node in clients.indices {
+            let left = try await send(node, RedisCommand("PTTL", keys.owner(name))).integer ?? 0
+            guard (1...ttl.milliseconds).contains(left) else { continue }
+            try await send(node, RedisCommand("PEXPIRE", keys.owner(name), 100))
+        }
     }
 
     /// How many tickets each node has.

@@ -7,7 +7,7 @@ import Testing
 /// The list of held locks, read from real redis-server processes.
 @Suite(.timeLimit(.minutes(1))) struct HeldLocksTests {
     private func send(_ cluster: LocalCluster, node: Int, _ command: RedisCommand) async throws {
-        let client = RedisClient(try RedisConfiguration(url: cluster.nodeURLs[node]))
+        let client = RedisClient(try RedisConfiguration(patient: cluster.nodeURLs[node]))
         try await client.send(command)
         await client.close()
     }
@@ -18,9 +18,9 @@ import Testing
             // The counters of the nodes differ, so the token is written back.
             try await send(cluster, node: 1, RedisCommand("SET", "holdfast:fence:a*b?", "6"))
             try await send(cluster, node: 2, RedisCommand("SET", "holdfast:fence:a*b?", "6"))
-            let first = try await locks.acquire(LockName("a*b?"), ttl: .seconds(20))
+            let first = try await locks.acquire(LockName("a*b?"), ttl: .ample)
             // Begins with a character that would join the one before it.
-            let second = try await locks.acquire(LockName("\u{301}ñ"), ttl: .seconds(20))
+            let second = try await locks.acquire(LockName("\u{301}ñ"), ttl: .ample)
             var held = try await LockCluster.held(locks.configuration)
             while held.locks.contains(where: { $0.holdings.count < 3 }) {
                 held = try await LockCluster.held(locks.configuration)
@@ -32,7 +32,7 @@ import Testing
                 #expect(lock.owner == lease.owner && lock.token == lease.token && lock.isHeld)
                 #expect(lock.holdings.map(\.node) == [0, 1, 2])
                 let remaining = try #require(lock.remaining)
-                #expect(remaining > .zero && remaining <= .seconds(20))
+                #expect(remaining > .zero && remaining <= .ample)
             }
             await locks.release(first)
             await locks.release(second)
@@ -41,9 +41,9 @@ import Testing
 
     @Test func aMinorityIsMarkedAndJunkIsPassedOver() async throws {
         try await withLockCluster(nodes: 3, configure: { $0.asks = .all }) { cluster, locks in
-            let lease = try await locks.acquire(LockName("page"), ttl: .seconds(20))
+            let lease = try await locks.acquire(LockName("page"), ttl: .ample)
             while try await LockCluster.held(locks.configuration).locks.first?.holdings.count != 3 {}
-            try await send(cluster, node: 0, RedisCommand("SET", "holdfast:lock:page", "other", "PX", "9000"))
+            try await send(cluster, node: 0, RedisCommand("SET", "holdfast:lock:page", "other", "PX", "50000"))
             try await send(cluster, node: 1, RedisCommand("LPUSH", "holdfast:lock:list", "not a lock"))
             try await send(cluster, node: 1, RedisCommand("SET", "holdfast:lock:", "no name"))
             try await send(cluster, node: 1, RedisCommand("SET", RedisArgument([0x68, 0xFF]), "no text"))
@@ -66,14 +66,14 @@ import Testing
 
     @Test func aNodeThatIsAwayIsReported() async throws {
         try await withLockCluster(nodes: 3, configure: { $0.asks = .all }) { cluster, locks in
-            let lease = try await locks.acquire(LockName("page"), ttl: .seconds(20))
+            let lease = try await locks.acquire(LockName("page"), ttl: .ample)
             while try await LockCluster.held(locks.configuration).locks.first?.holdings.count != 3 {}
             await cluster.nodes[2].kill()
-            let held = try await LockCluster.held(locks.configuration)
+            let held = try await LockCluster.held(locks.configuration.givingUp(on: 2))
             #expect(held.nodes.map { $0.failure == nil } == [true, true, false])
             #expect(held.locks.first?.isHeld == true && held.locks.first?.token == lease.token && held.sawMajority)
             await cluster.nodes[1].kill()
-            let less = try await LockCluster.held(locks.configuration)
+            let less = try await LockCluster.held(locks.configuration.givingUp(on: 1, 2))
             #expect(!less.sawMajority && less.locks.first?.isHeld == false)
         }
     }

@@ -7,9 +7,9 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct MarkLogTests {
     @Test func marksNeedAMajorityAndAreSeenByEveryLaterOne() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 0) { servers in
-            let configuration = try LockClusterConfiguration(urls: servers.nodeURLs)
+            let configuration = try LockClusterConfiguration(patient: servers.nodeURLs)
             _ = try await LockCluster.initialize(configuration)
-            let cluster = try await LockCluster.connect(configuration)
+            let cluster = try await LockCluster.connect(configuration, patience: .ample)
             try await eventually { cluster.votingNodes == 3 }
             var first = MarkLog("run", on: cluster, lifetime: .seconds(600))
             var second = MarkLog("run", on: cluster, lifetime: .seconds(600))

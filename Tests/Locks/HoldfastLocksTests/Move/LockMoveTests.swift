@@ -16,19 +16,21 @@ import Testing
     func aHolderThatKnowsNoStoreEndsBeforeTheNewNodesGrant(_ places: [Int], _ withStore: Bool) async throws {
         try await MoveStage.with(spares: 3, maximumTTL: .seconds(600)) { stage in
             if withStore { try await stage.record() }
-            let lease = try await stage.old.acquire("nightly", ttl: Self.ttl)
+            let lease = try await stage.old.acquire("nightly", ttl: Self.ttl, wait: .forever)
             async let renewing: Void = LeaseRenewer(stage.old, lease, holdAtMost: nil).run()
             let steps = Log<LockMove.Step>()
             try await stage.move(to: places, withStore: withStore, progress: steps.add)
             #expect(stage.old.runtime.now >= lease.validUntil && !steps.all.contains(where: \.isBlindWait))
             await renewing
             try await stage.withClient(of: places) { new in
-                #expect(try await new.acquire("nightly").token > lease.token)
+                #expect(try await new.acquire("nightly", ttl: .ample).token > lease.token)
                 #expect(new.descriptor?.maximumTTL == (places.contains(0) ? .seconds(600) : .seconds(60)))
                 if withStore { try await new.register(with: stage.store) }
             }
             for wait in [LockWait.none, .upTo(.milliseconds(100))] {
-                let refusal = await #expect(throws: LockError.self) { try await stage.old.acquire("free", wait: wait) }
+                let refusal = await #expect(throws: LockError.self) {
+                    try await stage.old.acquire("free", ttl: .ample, wait: wait)
+                }
                 #expect("\(try #require(refusal))".contains("HOLDFAST_NODES"))
             }
             #expect(try await stage.move(to: places, withStore: withStore) == nil)
@@ -71,22 +73,23 @@ import Testing
     @Test func withoutEnoughOldNodesItChangesNothingOrNeedsTheOperatorsWord() async throws {
         try await MoveStage.with(spares: 3, maximumTTL: Self.ttl) { stage in
             try await stage.record()
-            let lease = try await stage.old.acquire("nightly", ttl: Self.ttl)
+            let lease = try await stage.old.acquire("nightly", ttl: Self.ttl, wait: .forever)
             let transport = FaultyTransport()
             for node in stage.old.configuration.nodes.prefix(2) { transport.link(to: node.address).cut() }
             let refusal = await #expect(throws: LockError.self) {
-                try await stage.move(to: 3...5, withStore: true, transport: transport)
+                try await stage.move(to: 3...5, withStore: true, absent: [0, 1], transport: transport)
             }
             #expect("\(try #require(refusal))".contains("--old-nodes-are-gone"))
             #expect(try await LockChoice.read(from: stage.store) != .moving)
-            await stage.old.release(try await stage.old.acquire("still", ttl: Self.ttl))
+            await stage.old.release(try await stage.old.acquire("still", ttl: Self.ttl, wait: .forever))
 
             for node in stage.cluster.nodes.prefix(2) { await node.kill() }
             let steps = Log<LockMove.Step>()
-            try await stage.move(to: 3...5, withStore: true, oldNodesAreGone: true, progress: steps.add)
+            try await stage.move(
+                to: 3...5, withStore: true, oldNodesAreGone: true, absent: [0, 1], progress: steps.add)
             #expect(steps.all.contains { $0.isBlindWait })
             try await stage.withClient(of: 3...5) { new in
-                let next = try await new.acquire("nightly")
+                let next = try await new.acquire("nightly", ttl: .ample)
                 #expect(next.token > lease.token)
             }
         }
@@ -95,11 +98,11 @@ import Testing
     /// The lease is on the node that is down, and on the one that has forgotten it.
     @Test func aNodeThatHasForgottenDoesNotProveThatNoLeaseIsLeft() async throws {
         try await MoveStage.with(spares: 3, maximumTTL: .seconds(3)) { stage in
-            let lease = try await stage.old.acquire("nightly", ttl: .seconds(3))
+            let lease = try await stage.old.acquire("nightly", ttl: .seconds(3), wait: .forever)
             for node in stage.cluster.nodes.prefix(2) { await node.kill() }
             try await stage.cluster.nodes[1].restart(empty: true)
             try await stage.old.nodes[2].client.send(RedisCommand("DEL", stage.old.keys.owner(lease.name)))
-            try await stage.move(to: 3...5, withStore: false)
+            try await stage.move(to: 3...5, withStore: false, absent: [0])
             #expect(stage.old.runtime.now >= lease.validUntil)
         }
     }
@@ -107,11 +110,12 @@ import Testing
     @Test func aWrongListIsRefusedByName() async throws {
         try await MoveStage.with(spares: 2, maximumTTL: Self.ttl) { stage in
             for (from, expected) in [(nil, "--from"), (try stage.nodes(0...1).nodes, "of 3 in")] {
-                let move = LockMove(of: stage.store, from: from, to: try stage.nodes(0...4), transport: NIOTransport())
+                let move = LockMove(
+                    of: stage.store, from: from, to: try stage.nodes(0...4), transport: PatientTransport())
                 let refusal = await #expect(throws: LockError.self) { try await move.run() }
                 #expect("\(try #require(refusal))".contains(expected))
             }
-            _ = try await stage.old.acquire("still", ttl: Self.ttl)
+            _ = try await stage.old.acquire("still", ttl: Self.ttl, wait: .forever)
         }
     }
 

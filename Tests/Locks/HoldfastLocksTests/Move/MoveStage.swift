@@ -14,11 +14,11 @@ struct MoveStage {
 
     static func with(spares: Int, maximumTTL: Duration, _ body: (MoveStage) async throws -> Void) async throws {
         try await withTemporaryCluster(nodes: 3 + spares, nodeFsync: .always) { cluster in
-            let configuration = try LockClusterConfiguration(urls: Array(cluster.nodeURLs.prefix(3)))
+            let configuration = try LockClusterConfiguration(patient: Array(cluster.nodeURLs.prefix(3)))
             _ = try await LockCluster.initialize(configuration, maximumTTL: maximumTTL)
-            let old = try await LockCluster.connect(configuration, patience: .seconds(20))
+            let old = try await LockCluster.connect(configuration, patience: .ample)
             try await eventually { old.votingNodes == 3 }
-            let store = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]))
+            let store = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
             try await body(MoveStage(cluster: cluster, store: store, old: old))
             await old.close()
             await store.close()
@@ -26,32 +26,37 @@ struct MoveStage {
     }
 
     func nodes(_ places: some Sequence<Int>) throws -> LockClusterConfiguration {
-        var configuration = try LockClusterConfiguration(urls: places.map { cluster.nodeURLs[$0] })
+        var configuration = try LockClusterConfiguration(patient: places.map { cluster.nodeURLs[$0] })
         configuration.usualTTL = .milliseconds(100)
         return configuration
     }
 
     /// Lets the store record the old nodes, by a client that then ends.
     func record() async throws {
-        let client = try await LockCluster.connect(old.configuration, patience: .seconds(20))
+        let client = try await LockCluster.connect(old.configuration, patience: .ample)
         try await client.register(with: store)
         await client.close()
     }
 
-    /// - Parameter withStore: Whether the move finds the old nodes in the store. Otherwise it knows no store.
+    /// - Parameters:
+    ///   - withStore: Whether the move finds the old nodes in the store. Otherwise it knows no store.
+    ///   - absent: The old nodes that the move cannot reach.
     @discardableResult
     func move(
-        to places: some Sequence<Int>, withStore: Bool, oldNodesAreGone: Bool = false,
+        to places: some Sequence<Int>, withStore: Bool, oldNodesAreGone: Bool = false, absent: [Int] = [],
         transport: any ByteTransport = NIOTransport(), progress: (LockMove.Step) -> Void = { _ in }
     ) async throws -> Int64? {
-        try await LockMove(
-            of: withStore ? store : nil, from: withStore ? nil : old.configuration.nodes, to: try nodes(places),
-            oldNodesAreGone: oldNodesAreGone, transport: transport
+        var from = old.configuration.nodes
+        for node in absent { from[node].connectTimeout = .milliseconds(300) }
+        return try await LockMove(
+            of: withStore ? store : nil, from: withStore ? nil : from, to: try nodes(places),
+            oldNodesAreGone: oldNodesAreGone,
+            transport: PatientTransport(base: transport, absent: Set(absent.map { from[$0].address }))
         ).run(progress: progress)
     }
 
     func withClient(of places: some Sequence<Int>, _ body: (LockCluster) async throws -> Void) async throws {
-        let locks = try await LockCluster.connect(try nodes(places), patience: .seconds(20))
+        let locks = try await LockCluster.connect(try nodes(places), patience: .ample)
         try await eventually { locks.votingNodes == locks.nodes.count }
         try await body(locks)
         await locks.close()

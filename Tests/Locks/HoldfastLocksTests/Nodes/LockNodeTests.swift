@@ -24,9 +24,9 @@ import Testing
         async throws
     {
         try await withTemporaryCluster(nodes: nodes, stores: 0, nodeFsync: .always) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            let configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
             let clients = configuration.nodes.map { RedisClient($0) }
-            for client in clients { try await client.ready(within: .seconds(20)) }
+            for client in clients { try await client.ready(within: .ample) }
             try await body(configuration, clients)
             for client in clients { await client.close() }
         }
@@ -76,11 +76,11 @@ import Testing
             let twin = urls[0].replacing("127.0.0.1", with: "localhost")
             try #require(twin != urls[0])
             let error = await #expect(throws: LockError.self) {
-                try await LockCluster.initialize(LockClusterConfiguration(urls: [urls[0], urls[1], twin]))
+                try await LockCluster.initialize(LockClusterConfiguration(patient: [urls[0], urls[1], twin]))
             }
             #expect(String(describing: error).contains("listed twice"))
             // Nothing was prepared by that.
-            _ = try await LockCluster.initialize(LockClusterConfiguration(urls: urls))
+            _ = try await LockCluster.initialize(LockClusterConfiguration(patient: urls))
         }
     }
 
@@ -105,7 +105,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aNodeThatMayEvictIsNoLongerTrustedToRememberAll() async throws {
         try await withLockCluster(nodes: 3) { cluster, locks in
             let member = cluster.nodes[0]
-            let reader = RedisClient(try RedisConfiguration(url: member.url))
+            let reader = RedisClient(try RedisConfiguration(patient: member.url))
             func isDurable() async throws -> Bool {
                 try await reader.send(RedisCommand("HGET", locks.keys.node, "durable")).text == "1"
             }
@@ -119,7 +119,7 @@ import Testing
 
     @Test(.timeLimit(.minutes(1))) func aReleasedLeaseIsNoLongerValid() async throws {
         try await withLockCluster(nodes: 3) { _, locks in
-            let lease = try await locks.acquire(LockName("r"), ttl: .seconds(10))
+            let lease = try await locks.acquire(LockName("r"), ttl: .ample)
             #expect(lease.isValid)
             await locks.release(lease)
             #expect(!lease.isValid)
@@ -128,15 +128,19 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func aCancelledBodyKeepsItsLeaseUntilItHasCleanedUp() async throws {
-        try await withLockCluster(nodes: 3) { _, locks in
+        let clock = ManualClock(isRunning: true)
+        try await withLockCluster(nodes: 3, runtime: clock) { _, locks in
             let name = try LockName("r")
             let (started, signal) = AsyncStream.makeStream(of: Void.self)
             let holder = Task {
-                try await locks.withLock(name, ttl: .milliseconds(500)) { lease in
+                try await locks.withLock(name, ttl: .ample) { lease in
                     signal.yield()
                     while !Task.isCancelled { await Task.yield() }
-                    let before = lease.renewals
-                    while lease.isValid, lease.renewals < before + 6 { await Task.yield() }
+                    for _ in 0..<6 {
+                        let before = lease.renewals
+                        clock.skipToRenewal(of: lease)
+                        while lease.isValid, lease.renewals == before { await Task.yield() }
+                    }
                     return lease.isValid
                 }
             }
@@ -149,7 +153,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aDecidedRoundDoesNotGrantBehindItsRelease() async throws {
         try await withLockCluster(nodes: 3) { _, locks in
             let name = try LockName("r")
-            let calls = OwnerRequests(LockRequest(name, ttl: .seconds(10)), owner: "owner", keys: locks.keys)
+            let calls = OwnerRequests(LockRequest(name, ttl: .ample), owner: "owner", keys: locks.keys)
             let request = calls.grant()
             for node in locks.nodes { try await node.client.send(RedisCommand("SCRIPT", "FLUSH")) }
             let machine = AcquisitionMachine(Acquisition(locks.quorum), calls, grant: request)
@@ -164,7 +168,7 @@ import Testing
                 #expect(owner.text == nil, "granted to an attempt that had given up")
             }
             // A release is asked for again in any case.
-            let lease = try await locks.acquire(name, ttl: .seconds(10))
+            let lease = try await locks.acquire(name, ttl: .ample)
             for node in locks.nodes { try await node.client.send(RedisCommand("SCRIPT", "FLUSH")) }
             await locks.release(lease)
             for node in locks.nodes {

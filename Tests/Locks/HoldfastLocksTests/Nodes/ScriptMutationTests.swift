@@ -27,7 +27,7 @@ import Testing
         }
 
         func grant(_ owner: String, on node: Int, _ script: RedisScript = LockScripts.grant) async throws -> Int64? {
-            let reply = try await run(script, on: node, [RedisArgument(owner), 5000, 0])
+            let reply = try await run(script, on: node, [RedisArgument(owner), 50_000, 0])
             return reply[0] == 1 ? reply[1] : nil
         }
 
@@ -42,8 +42,8 @@ import Testing
 
     private func withStage(nodes: Int, _ body: (LocalCluster, Stage) async throws -> Void) async throws {
         try await withTemporaryCluster(nodes: nodes, stores: 0) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
-            _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(10))
+            let configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
+            _ = try await LockCluster.initialize(configuration, maximumTTL: .seconds(60))
             let clients = configuration.nodes.map { RedisClient($0) }
             for client in clients { try await client.ready() }
             try await body(cluster, Stage(clients: clients, name: try LockName("r")))
@@ -114,7 +114,7 @@ import Testing
 
     @Test func aWriterThatDoesNotLookForReadersTakesTheirLock() async throws {
         try await withStage(nodes: 1) { _, stage in
-            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["reader", 5000])[0] == 1)
+            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["reader", 50_000])[0] == 1)
             #expect(try await stage.grant("writer", on: 0) == nil)
             let mutant = try mutate(
                 LockScripts.grant, "if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then", "if true then")
@@ -124,14 +124,14 @@ import Testing
 
     @Test func aReaderThatIgnoresTheMarkOvertakesTheWriter() async throws {
         try await withStage(nodes: 1) { _, stage in
-            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["first", 5000])[0] == 1)
+            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["first", 50_000])[0] == 1)
             // As a waiting writer of a version without lines leaves it.
             try await stage.clients[0].send(
                 RedisCommand("ZADD", stage.keys.owner(stage.name), "9000000000000", "writer"))
-            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["second", 5000])[0] == -4)
+            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["second", 50_000])[0] == -4)
             let mutant = try mutate(
                 LockScripts.grantShared, "if mark then return {-4, tonumber(mark) - now} end", "")
-            #expect(try await stage.run(mutant, on: 0, ["second", 5000])[0] == 1, "writers could starve")
+            #expect(try await stage.run(mutant, on: 0, ["second", 50_000])[0] == 1, "writers could starve")
         }
     }
 
@@ -139,13 +139,13 @@ import Testing
     private func extend(
         _ stage: Stage, doubtful: RedisArgument = "", _ script: RedisScript = LockScripts.extendShared
     ) async throws -> [Int64] {
-        try await stage.run(script, on: 0, ["reader", 1, 5000, doubtful])
+        try await stage.run(script, on: 0, ["reader", 1, 50_000, doubtful])
     }
 
     @Test func aReaderThatIsInIsRenewedHoweverFarTheNodeHasCounted() async throws {
         try await withStage(nodes: 1) { _, stage in
-            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["reader", 5000]) == [1, 1])
-            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["later", 5000]) == [1, 1])
+            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["reader", 50_000]) == [1, 1])
+            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["later", 50_000]) == [1, 1])
             #expect(try await stage.run(LockScripts.confirmShared, on: 0, ["later", 7]) == [1, 7])
             #expect(try await extend(stage) == [1, 0])
             // Its own token is below what the node stores for the other.
@@ -161,7 +161,7 @@ import Testing
         try await withStage(nodes: 1) { _, stage in
             #expect(try await stage.grant("writer", on: 0) == 2)
             try await stage.expire(on: 0)
-            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["reader", 5000]) == [1, 3])
+            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["reader", 50_000]) == [1, 3])
             #expect(try await extend(stage, doubtful: " 0 ") == [0, -1])
             #expect(try await extend(stage, doubtful: " 10 ") == [1, 0], "another node is in doubt")
             let mutant = try mutate(LockScripts.extendShared, "isSure = isKept and (", "isSure = isKept or (")
@@ -199,7 +199,7 @@ import Testing
     ) async throws -> Bool {
         let reply = try await stage.clients[node].run(
             script, keys: [stage.keys.node],
-            arguments: [RedisArgument(runID), "c", 3, RedisArgument(node), 10_000, 0, 1, RedisArgument(since), ""])
+            arguments: [RedisArgument(runID), "c", 3, RedisArgument(node), 60_000, 0, 1, RedisArgument(since), ""])
         return reply.integer == 1
     }
 
@@ -213,7 +213,7 @@ import Testing
             let old = try stage.clients[1].serverInfo().runID
             await cluster.nodes[1].kill()
             try await cluster.nodes[1].restart(empty: true)
-            let new = try await stage.clients[1].ready(within: .seconds(20)).runID
+            let new = try await stage.clients[1].ready(within: .ample).runID
             try #require(new != old)
             #expect(try await !admit(old, on: 1, stage, since: ""))
             #expect(try await record(of: 1, stage).admitted == nil)
@@ -228,7 +228,7 @@ import Testing
                 record: try await record(of: 1, stage), index: 1, runID: new, uptime: .seconds(1),
                 syncsEveryWrite: true, neverFailsOver: true)
             let verdict = AdmissionRule.judge(
-                found, cluster: ClusterDescriptor(id: "c", nodes: 3, maximumTTL: .seconds(10)), otherHighs: [])
+                found, cluster: ClusterDescriptor(id: "c", nodes: 3, maximumTTL: .seconds(60)), otherHighs: [])
             #expect(verdict == .admit(floor: 0), "the violation that the check of the incarnation prevents")
         }
     }
@@ -260,13 +260,13 @@ import Testing
             #expect(try await stage.grant("A", on: 1) == 2)
             await cluster.nodes[1].kill()
             try await cluster.nodes[1].restart(empty: true)
-            try await stage.clients[1].ready(within: .seconds(20))
+            try await stage.clients[1].ready(within: .ample)
             while (try? await stage.clients[1].send(RedisCommand("PING"))) == nil {}
             #expect(try await stage.grant("B", on: 2) == 2)
             #expect(try await stage.grant("B", on: 1) == nil, "an incarnation that is not admitted must not vote")
             let admitted = try mutate(
                 LockScripts.grant, "if not vote or string.sub(vote, 48) ~= ARGV[#ARGV] then return {-1, 0} end",
-                "vote = string.format('%016.0f %016.0f %012.0f ', 0, 0, 10000) .. ARGV[4]")
+                "vote = string.format('%016.0f %016.0f %012.0f ', 0, 0, 60000) .. ARGV[4]")
             #expect(try await stage.grant("B", on: 1, admitted) == 2, "the violation that admission prevents")
         }
     }

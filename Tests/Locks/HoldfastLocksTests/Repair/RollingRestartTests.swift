@@ -10,34 +10,45 @@ import Testing
 @Suite(.serialized, .timeLimit(.minutes(2))) struct RollingRestartTests {
     enum Kind: CaseIterable { case writer, reader, twoNames, detached }
 
-    private static let ttl = Duration.seconds(3)
+    private static let ttl = Duration.seconds(60)
 
-    private func check(_ locks: LockCluster, wait: Duration) async throws -> MaintenanceCheck {
-        try await MaintenanceCheck.run(
-            locks.configuration, wait: wait, transport: NIOTransport(), runtime: LiveRuntime())
+    private func check(_ configuration: LockClusterConfiguration, wait: Duration) async throws -> MaintenanceCheck {
+        try await MaintenanceCheck.run(configuration, wait: wait, transport: NIOTransport(), runtime: LiveRuntime())
+    }
+
+    /// Runs `body`, and repeats `renew` meanwhile. The pause between two renewals lets the repair run.
+    private static func run(
+        _ body: @escaping @Sendable () async throws -> Void, renewing renew: @escaping @Sendable () async throws -> Void
+    ) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask(operation: body)
+            group.addTask {
+                while (try? await LiveRuntime().sleep(for: .milliseconds(300))) != nil { try await renew() }
+            }
+            try await group.next()
+            group.cancelAll()
+        }
     }
 
     private func hold(
-        _ kind: Kind, on locks: LockCluster, _ body: @escaping @Sendable (Int64) async throws -> Void
+        _ kind: Kind, on locks: LockCluster, _ clock: ManualClock,
+        _ body: @escaping @Sendable (Int64) async throws -> Void
     ) async throws {
+        let keep: @Sendable (Lease) async throws -> Void = { lease in
+            try await Self.run({ try await body(lease.token.rawValue) }, renewing: { try await clock.renew(lease) })
+        }
         switch kind {
-        case .writer: try await locks.withLock("leader", ttl: Self.ttl) { try await body($0.token.rawValue) }
-        case .reader: try await locks.withSharedLock("leader", ttl: Self.ttl) { try await body($0.token.rawValue) }
-        case .twoNames:
-            try await locks.withLocks(["leader", "other"], ttl: Self.ttl) { try await body($0.token.rawValue) }
+        case .writer: try await locks.withLock("leader", ttl: Self.ttl, keep)
+        case .reader: try await locks.withSharedLock("leader", ttl: Self.ttl) { try await keep($0.lease) }
+        case .twoNames: try await locks.withLocks(["leader", "other"], ttl: Self.ttl, keep)
         case .detached:
             let lease = try await locks.acquire("leader", ttl: Self.ttl)
             let leases = DetachedLeases(locks)
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { try await body(lease.token.rawValue) }
-                group.addTask {
-                    while (try? await locks.runtime.sleep(for: .milliseconds(300))) != nil {
-                        let left = await leases.renew(lease.name, owner: lease.owner, token: lease.token, ttl: Self.ttl)
-                        try #require(left != nil)
-                    }
-                }
-                try await group.next()
-                group.cancelAll()
+            try await Self.run {
+                try await body(lease.token.rawValue)
+            } renewing: {
+                let left = await leases.renew(lease.name, owner: lease.owner, token: lease.token, ttl: Self.ttl)
+                try #require(left != nil)
             }
             _ = await leases.release(lease.name, owner: lease.owner)
         }
@@ -49,12 +60,13 @@ import Testing
     )
         async throws
     {
-        try await withLockCluster(nodes: 3, maximumTTL: Self.ttl) { cluster, locks in
+        let clock = ManualClock(isRunning: true)
+        try await withLockCluster(nodes: 3, maximumTTL: Self.ttl, runtime: clock) { cluster, locks in
             var eager = locks.configuration
             eager.asks = .all
-            let standby = try await LockCluster.connect(eager, patience: .seconds(20))
+            let standby = try await LockCluster.connect(eager, patience: .ample)
             let tokens = Log<Int64>()
-            try await hold(kind, on: locks) { token in
+            try await hold(kind, on: locks, clock) { token in
                 tokens.add(token)
                 try await withThrowingTaskGroup(of: Void.self) { group in
                     group.addTask {
@@ -63,17 +75,17 @@ import Testing
                         }
                     }
                     for (place, node) in cluster.nodes.enumerated() {
-                        try #require(try await check(locks, wait: .seconds(60)).mayStopNode)
+                        try #require(try await check(locks.configuration, wait: .seconds(60)).mayStopNode)
                         try await maintain(node, locks, place)
                     }
-                    try #require(try await check(locks, wait: .seconds(60)).mayStopNode)
+                    try #require(try await check(locks.configuration, wait: .seconds(60)).mayStopNode)
                     group.cancelAll()
                 }
                 let listed = await locks.holders(of: try LockName("leader")).locks.first(where: \.isHeld)
                 #expect(listed?.holdings.count == 3)
                 if kind != .reader { #expect(listed?.token?.rawValue == token) }
             }
-            let next = try await standby.acquire("leader", ttl: Self.ttl, wait: .upTo(.seconds(20)))
+            let next = try await standby.acquire("leader", ttl: Self.ttl, wait: .upTo(.ample))
             #expect(next.token.rawValue > tokens.all[0])
             await standby.close()
         }
@@ -93,24 +105,27 @@ import Testing
         try await roll(.writer) { node, _, _ in
             await node.kill()
             try await node.restart(empty: true)
+            try await node.age(by: Self.ttl)
         }
     }
 
     @Test func theCheckNamesALeaseThatOnlyAQuorumHas() async throws {
         try await withLockCluster(nodes: 3) { cluster, locks in
-            #expect(try await check(locks, wait: .zero).mayStopNode)
+            #expect(try await check(locks.configuration, wait: .zero).mayStopNode)
             // Nobody renews this lease, so it stays with the nodes that granted it.
             let lease = try await locks.acquire("report", ttl: .seconds(60))
             _ = try await locks.onEachNode(RedisCommand("PING"))
             if let spare = await locks.holders(of: lease.name).locks.first?.holdings.dropFirst(2).first {
                 try await locks.nodes[spare.node].client.send(RedisCommand("DEL", locks.keys.owner(lease.name)))
             }
-            let atRisk = try await check(locks, wait: .zero)
+            let atRisk = try await check(locks.configuration, wait: .zero)
             #expect(atRisk.leasesAtRisk == [lease.name] && atRisk.obstacle?.contains("report") == true)
             await locks.release(lease)
-            #expect(try await check(locks, wait: .seconds(20)).mayStopNode)
+            #expect(try await check(locks.configuration, wait: .ample).mayStopNode)
             await cluster.nodes[0].kill()
-            #expect(try await check(locks, wait: .zero).obstacle?.hasPrefix("2 of 3 nodes vote") == true)
+            #expect(
+                try await check(locks.configuration.givingUp(on: 0), wait: .zero).obstacle?.hasPrefix(
+                    "2 of 3 nodes vote") == true)
         }
     }
 }

@@ -13,24 +13,33 @@ import Testing
 
     @Test(arguments: [LockMode.exclusive, .shared], [1, 3])
     func theHolderLosesItsLeaseBeforeTheNextOneGetsTheLock(_ mode: LockMode, _ nodes: Int) async throws {
-        try await withLockCluster(nodes: nodes) { _, locks in
-            let lease = try await locks.take(LockRequest(name, mode: mode, ttl: .seconds(2)), wait: .none)
+        let clock = ManualClock(isRunning: true)
+        try await withLockCluster(nodes: nodes, runtime: clock) { _, locks in
+            let lease = try await locks.take(LockRequest(name, mode: mode, ttl: .ample), wait: .none)
             // It hangs, and so does not release the lock when it loses it.
             async let renewing: Void = LeaseRenewer(locks, lease, holdAtMost: nil).run()
-            try await eventually { lease.renewals > 0 }
+            try await clock.renew(lease)
             let revoked = try await locks.revoke(name)
             #expect(revoked.map(\.label) == [locks.configuration.label] && revoked.allSatisfy(\.isRevoked))
             if mode == .exclusive { #expect(revoked.first?.token == lease.token) }
-            let next = try await locks.acquire(name, wait: .forever)
-            #expect(locks.runtime.now >= lease.validUntil && next.token > lease.token)
+            let refusal = await #expect(throws: LockError.self) { try await locks.acquire(name, ttl: .ample) }
+            guard case .held(_, let left?, _) = refusal else { return unexpected(refusal) }
+            #expect(clock.now.advanced(by: left) >= lease.validUntil)
+            clock.skipToRenewal(of: lease)
             await renewing
             #expect(lease.lossReason == "an operator has revoked it")
+            _ = try await locks.onEachNode(RedisCommand("PEXPIRE", locks.keys.owner(name), 100))
+            #expect(try await locks.nextToken(name) > lease.token)
         }
     }
 
     /// The holder keeps one node that the operator does not reach, and would repair the one that lacks its lease.
     @Test func aNodeWithoutTheLeaseDoesNotTakeItAgain() async throws {
-        try await withFailureStage(nodes: 3, configure: { $0.asks = .all }) { stage in
+        let configure = { (configuration: inout LockClusterConfiguration) in
+            configuration = configuration.givingUp(on: 0)
+            configuration.asks = .all
+        }
+        try await withFailureStage(nodes: 3, configure: configure) { stage in
             let lease = try await stage.locks.acquire(stage.name, ttl: .seconds(50))
             try await stage.settle()
             try await stage.witness.expire(stage.name, at: [2])
@@ -46,23 +55,23 @@ import Testing
     }
 
     @Test func onlyTheNamedOwnerIsRevokedAndARepetitionDoesNoHarm() async throws {
-        try await withLockCluster(nodes: 3) { _, locks in
+        let clock = ManualClock(isRunning: true)
+        try await withLockCluster(nodes: 3, runtime: clock) { _, locks in
             #expect(try await locks.revoke(name).isEmpty)
-            try await locks.withSharedLock(name, ttl: .seconds(3)) { [name] kept in
+            try await locks.withSharedLock(name, ttl: .ample) { [name] kept in
                 let hung = try await locks.acquireShared(name, ttl: .seconds(50))
                 #expect(try await locks.revoke(name, owner: "another").isEmpty)
                 let revoked = try await locks.revoke(name, owner: hung.owner)
                 #expect(try await locks.revoke(name, owner: hung.owner).map(\.owner) == revoked.map(\.owner))
                 #expect(revoked.count == 1 && revoked[0].owner.hasSuffix(hung.owner))
-                let before = kept.renewals
-                try await eventually { kept.renewals > before + 1 }
+                for _ in 0..<2 { try await clock.renew(kept.lease) }
             }
         }
     }
 
     @Test func withoutAQuorumItSaysSo() async throws {
-        try await withLockCluster(nodes: 3) { cluster, locks in
-            _ = try await locks.acquire(name)
+        try await withLockCluster(nodes: 3, configure: { $0 = $0.givingUp(on: 0, 1) }) { cluster, locks in
+            _ = try await locks.acquire(name, ttl: .ample)
             for node in cluster.nodes.prefix(2) { await node.kill() }
             let error = await #expect(throws: LockError.self) { try await locks.revoke(name) }
             guard case .unavailable = error else { return unexpected(error) }

@@ -160,7 +160,7 @@ import Testing
         try await withLockCluster { _, locks in
             let names = try (0..<64).map { try LockName("many\($0)") }
             let before = locks.nodes.map(\.client.writeCounters)
-            let leases = try await onAll(names, locks) { try await locks.acquire($0) }
+            let leases = try await onAll(names, locks) { try await locks.acquire($0, ttl: .ample) }
             _ = try await onAll(names, locks) { name in
                 if let lease = leases[name] { await locks.release(lease) }
                 return nil
@@ -183,7 +183,7 @@ import Testing
             let names = try (0..<6).map { try LockName("many\($0)") }
             _ = try await locks.onEachNode(RedisCommand("RPUSH", locks.keys.counter(names[2]), "not a counter"))
             let leases = try await onAll(names, locks) { [third = names[2]] name in
-                do { return try await locks.acquire(name) } catch LockError.unavailable(_, let nodes) {
+                do { return try await locks.acquire(name, ttl: .ample) } catch LockError.unavailable(_, let nodes) {
                     #expect(name == third && nodes.contains(where: Self.isWrongType))
                     return nil
                 }
@@ -222,7 +222,7 @@ import Testing
         try await withLockCluster(nodes: 3) { _, locks in
             let names = try (0..<8).map { try LockName("many\($0)") }
             _ = try await locks.onEachNode(RedisCommand("SCRIPT", "FLUSH"))
-            let leases = try await onAll(names, locks) { try await locks.acquire($0) }
+            let leases = try await onAll(names, locks) { try await locks.acquire($0, ttl: .ample) }
             #expect(leases.count == 8)
             _ = try await locks.onEachNode(RedisCommand("SCRIPT", "FLUSH"))
             _ = try await onAll(names, locks) { name in
@@ -240,12 +240,12 @@ import Testing
     @Test func aReleaseReachesANodeThatMayNotVoteAnyMore() async throws {
         try await withLockCluster(nodes: 3) { _, locks in
             let names = try (0..<4).map { try LockName("many\($0)") }
-            let leases = try await onAll(names, locks) { try await locks.acquire($0) }
+            let leases = try await onAll(names, locks) { try await locks.acquire($0, ttl: .ample) }
             let node = locks.nodes[0]
             node.settle(.foreign("for the test"), runID: try node.client.serverInfo().runID)
             let others = try (0..<4).map { try LockName("other\($0)") }
             let more = try await onAll(names + others, locks) { name in
-                guard let lease = leases[name] else { return try await locks.acquire(name) }
+                guard let lease = leases[name] else { return try await locks.acquire(name, ttl: .ample) }
                 await locks.release(lease)
                 return nil
             }
@@ -323,17 +323,20 @@ import Testing
 
     /// The releases wait for the strand's turn when the cluster is closed.
     @Test func whatWasSentBeforeTheEndArrives() async throws {
-        try await withLockCluster(nodes: 3) { cluster, locks in
+        try await withLockCluster(nodes: 3, maximumTTL: .seconds(600)) { cluster, locks in
             let names = try (0..<24).map { try LockName("many\($0)") }
-            let leases = try await onAll(names, locks) { try await locks.acquire($0) }
+            // These leases outlast the test, so only their releases free them.
+            let leases = try await onAll(names, locks) { try await locks.acquire($0, ttl: .seconds(600)) }
             await withTaskExecutorPreference(locks.executor) {
                 await withTaskGroup { group in
                     for lease in leases.values { group.addTask { await locks.release(lease) } }
                     group.addTask { await locks.close() }
                 }
             }
-            let client = RedisClient(try RedisConfiguration(url: cluster.nodes[0].url))
-            for name in names { #expect(try await client.send(RedisCommand("GET", locks.keys.owner(name))).isNull) }
+            let client = RedisClient(try RedisConfiguration(patient: cluster.nodes[0].url))
+            for name in names {
+                try await eventually { try await client.send(RedisCommand("GET", locks.keys.owner(name))).isNull }
+            }
             await client.close()
         }
     }

@@ -1,6 +1,7 @@
 import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
+import TestWorld
 import Testing
 
 @testable import HoldfastLocks
@@ -10,7 +11,7 @@ import Testing
     private let hand = Hand()
     private let deadlines: RoundDeadlines
 
-    init() { deadlines = RoundDeadlines(strand: hand, runtime: hand) }
+    init() { deadlines = RoundDeadlines(strand: hand, runtime: hand.clock) }
 
     /// Strikes its own limit out, as a round does.
     private final class Limited: Expiring {
@@ -115,10 +116,9 @@ import Testing
     }
 }
 
-/// A clock that is moved by hand, and the strand whose timers follow it.
-private final class Hand: Strand, Runtime {
+/// A strand whose timers follow a manual clock.
+private final class Hand: Strand {
     private struct State {
-        var now = Instant(nanoseconds: 0)
         var pending: [(at: Instant, work: @Sendable () -> Void)] = []
         var timers = 0
     }
@@ -127,19 +127,20 @@ private final class Hand: Strand, Runtime {
         func cancel() {}
     }
 
+    let clock = ManualClock()
     private let state = Mutex(State())
 
     /// How many timers were ever set.
     var timers: Int { state.withLock { $0.timers } }
 
     func advance(by span: Duration) {
-        state.withLock { $0.now = $0.now.advanced(by: span) }
+        clock.advance(by: span)
         while let work = due() { work() }
     }
 
     private func due() -> (@Sendable () -> Void)? {
         state.withLock { state in
-            guard let place = state.pending.firstIndex(where: { $0.at <= state.now }) else { return nil }
+            guard let place = state.pending.firstIndex(where: { $0.at <= clock.now }) else { return nil }
             return state.pending.remove(at: place).work
         }
     }
@@ -147,7 +148,7 @@ private final class Hand: Strand, Runtime {
     func schedule(after delay: Duration, _ work: @escaping @Sendable () -> Void) -> any StrandTimer {
         state.withLock { state in
             state.timers += 1
-            state.pending.append((state.now.advanced(by: delay), work))
+            state.pending.append((clock.now.advanced(by: delay), work))
         }
         return Timer()
     }
@@ -155,9 +156,4 @@ private final class Hand: Strand, Runtime {
     func execute(_ work: @escaping @Sendable () -> Void) { work() }
     var isCurrent: Bool { true }
     var executor: any TaskExecutor { preconditionFailure("nothing runs a task here") }
-
-    var now: Instant { state.withLock { $0.now } }
-    var wallTime: WallTime { WallTime(microseconds: 0) }
-    func sleep(until deadline: Instant) async throws { preconditionFailure("nothing sleeps here") }
-    func randomBits() -> UInt64 { 4 }
 }

@@ -18,11 +18,13 @@ import Testing
             for _ in 0..<5 { leases.append(try await locks.acquireSlot(of: name, slots: 5, ttl: .seconds(50))) }
             #expect(
                 Set(leases.map(\.name)) == Set(try (0..<5).map { slot throws in try LockCluster.slot(slot, of: name) }))
-            let error = await #expect(throws: LockError.self) { try await locks.acquireSlot(of: name, slots: 5) }
+            let error = await #expect(throws: LockError.self) {
+                try await locks.acquireSlot(of: name, slots: 5, ttl: .ample)
+            }
             guard case .held("permits", let left?, _) = error else { return unexpected(error) }
             #expect(left > .zero && left <= .seconds(50))
             await locks.release(leases[2])
-            let next = try await locks.acquireSlot(of: name, slots: 5)
+            let next = try await locks.acquireSlot(of: name, slots: 5, ttl: .ample)
             #expect(next.name == leases[2].name && next.token > leases[2].token)
             for lease in leases + [next] { await locks.release(lease) }
         }
@@ -37,7 +39,7 @@ import Testing
                 for _ in 0..<16 {
                     group.addTask {
                         for _ in 0..<10 {
-                            try await locks.withSlot(of: name, slots: 3, wait: .forever) { _ in
+                            try await locks.withSlot(of: name, slots: 3, ttl: .ample, wait: .forever) { _ in
                                 if inside.add(1) > 3 { harm.add(1) }
                                 await Task.yield()
                                 inside.add(-1)
@@ -71,15 +73,26 @@ import Testing
     /// Each holder is known to a majority only, and nodes that do not answer say nothing of theirs.
     @Test(.timeLimit(.minutes(1)), arguments: LockClusterConfiguration.Asking.allCases)
     func aFullSemaphoreIsNotTriedInVain(_ asks: LockClusterConfiguration.Asking) async throws {
-        try await withLockCluster(configure: { $0.asks = asks }) { cluster, locks in
+        let clock = ManualClock(isRunning: true)
+        let configure = { (configuration: inout LockClusterConfiguration) in
+            configuration.asks = asks
+            // An attempt that silent nodes could still decide ends by time.
+            (configuration.nodeTimeout, configuration.shortestHedgeDelay) = (.milliseconds(300), .milliseconds(2))
+        }
+        try await withLockCluster(runtime: clock, configure: configure) { cluster, locks in
+            clock.pause()
             var leases: [Lease] = []
             for _ in 0..<5 { leases.append(try await locks.acquireSlot(of: name, slots: 5, ttl: .seconds(50))) }
             let home = NodePreference.home(of: name, nodes: 5)
             for silent in [[], [home], [home, (home + 1) % 5]] {
                 for node in silent { #expect(await cluster.nodes[node].pause()) }
                 let before = locks.acquisitionRounds
-                let error = await #expect(throws: LockError.self) { try await locks.acquireSlot(of: name, slots: 5) }
-                guard case .held("permits", _?, _) = error else { return unexpected(error) }
+                try await clock.pace(by: .milliseconds(10), with: locks.nodes.filter { !silent.contains($0.index) }) {
+                    let error = await #expect(throws: LockError.self) {
+                        try await locks.acquireSlot(of: name, slots: 5, ttl: .ample)
+                    }
+                    guard case .held("permits", _?, _) = error else { return unexpected(error) }
+                }
                 // One slot was asked for, of some nodes and then of the others.
                 #expect(locks.acquisitionRounds - before <= 2)
                 for node in silent { cluster.nodes[node].resume() }
@@ -95,7 +108,7 @@ import Testing
             await cluster.nodes[1].kill()
             var leases: [Lease] = []
             for _ in 0..<4 {
-                leases.append(try await locks.acquireSlot(of: name, slots: 4, wait: .upTo(.seconds(20))))
+                leases.append(try await locks.acquireSlot(of: name, slots: 4, ttl: .ample, wait: .upTo(.ample)))
             }
             #expect(Set(leases.map(\.name)).count == 4)
             for lease in leases { await locks.release(lease) }
@@ -105,11 +118,13 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func unusableNumbersAreRefused() async throws {
         try await withLockCluster(nodes: 1) { _, locks in
             for slots in [0, -1, LockCluster.maximumSlots + 1] {
-                await #expect(throws: LockError.self) { try await locks.acquireSlot(of: name, slots: slots) }
+                await #expect(throws: LockError.self) {
+                    try await locks.acquireSlot(of: name, slots: slots, ttl: .ample)
+                }
             }
             let long = try LockName(String(repeating: "x", count: LockName.maximumBytes))
-            await #expect(throws: LockError.self) { try await locks.acquireSlot(of: long, slots: 2) }
-            let all = try await locks.acquireSlot(of: name, slots: LockCluster.maximumSlots)
+            await #expect(throws: LockError.self) { try await locks.acquireSlot(of: long, slots: 2, ttl: .ample) }
+            let all = try await locks.acquireSlot(of: name, slots: LockCluster.maximumSlots, ttl: .ample)
             await locks.release(all)
         }
     }

@@ -17,15 +17,17 @@ import Tracing
     init() throws { name = try LockName("watched") }
 
     private func withWatchedLocks(
+        runtime: any Runtime = LiveRuntime(),
         _ body: (LocalCluster, LockCluster, TestMetrics, InMemoryTracer) async throws -> Void
     ) async throws {
         try await withTemporaryCluster(nodes: 3, stores: 0) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            let configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
             _ = try await LockCluster.initialize(configuration)
             let metrics = TestMetrics()
             let tracer = InMemoryTracer()
             let locks = try await LockCluster.connect(
-                configuration, patience: .seconds(20), telemetry: LockTelemetry(metrics: metrics, tracer: tracer))
+                configuration, patience: .ample, runtime: runtime,
+                telemetry: LockTelemetry(metrics: metrics, tracer: tracer))
             try await eventually { locks.votingNodes == 3 }
             try await body(cluster, locks, metrics, tracer)
             await locks.close()
@@ -39,12 +41,14 @@ import Tracing
     }
 
     @Test(.timeLimit(.minutes(1))) func outcomesRoundsAndHeldLeasesAreCounted() async throws {
-        try await withWatchedLocks { _, locks, metrics, _ in
+        let clock = ManualClock(isRunning: true)
+        try await withWatchedLocks(runtime: clock) { _, locks, metrics, _ in
+            clock.pause()
             let held = try metrics.expectMeter("holdfast_lock_held")
-            let lease = try await locks.acquire(name)
+            let lease = try await locks.acquire(name, ttl: .ample)
             #expect(held.lastValue == 1)
-            await #expect(throws: LockError.self) { try await locks.acquire(name) }
-            await #expect(throws: LockError.self) { try await locks.acquireShared(name) }
+            await #expect(throws: LockError.self) { try await locks.acquire(name, ttl: .ample) }
+            await #expect(throws: LockError.self) { try await locks.acquireShared(name, ttl: .ample) }
             await locks.release(lease)
             await locks.release(lease)
             #expect(held.lastValue == 0)
@@ -53,20 +57,22 @@ import Tracing
             #expect(try attempts(metrics, "shared", "held") == 1)
             #expect(try metrics.expectRecorder("holdfast_lock_rounds").values == [1])
             let left = try metrics.expectRecorder("holdfast_lock_validity_left_seconds").values
-            #expect(left.count == 1 && left.allSatisfy { (9...10).contains($0) })
+            #expect(left.count == 1 && left.allSatisfy { (49...50).contains($0) })
             #expect(try metrics.expectCounter("holdfast_lock_releases").totalValue == 2)
         }
     }
 
     @Test(.timeLimit(.minutes(1))) func renewalsLossesAndNodesAreTold() async throws {
-        try await withWatchedLocks { cluster, locks, metrics, _ in
+        let clock = ManualClock(isRunning: true)
+        try await withWatchedLocks(runtime: clock) { cluster, locks, metrics, _ in
             await #expect(throws: LockError.self) {
-                try await locks.withLock(name, ttl: .milliseconds(300)) { lease in
-                    try await eventually { lease.renewals >= 2 }
+                try await locks.withLock(name, ttl: .ample) { lease in
+                    for _ in 0..<2 { try await clock.renew(lease) }
                     for node in locks.nodes { try await node.client.send(RedisCommand("DEL", locks.keys.owner(name))) }
                     for node in locks.nodes {
                         try await node.client.send(RedisCommand("INCR", locks.keys.counter(name)))
                     }
+                    clock.skipToRenewal(of: lease)
                     try await locks.runtime.sleep(for: .seconds(3600))
                 }
             }
@@ -78,6 +84,7 @@ import Tracing
             try await eventually { voting.lastValue == 1 }
             await cluster.nodes[1].kill()
             try await eventually { voting.lastValue == 0 }
+            try await locks.nodes[0].client.send(RedisCommand("PING"))
             let replies = try metrics.expectTimer(
                 "holdfast_lock_node_reply_seconds", [("node", locks.nodes[0].client.server)])
             #expect(replies.values.count >= 4)
@@ -86,10 +93,10 @@ import Tracing
 
     @Test(.timeLimit(.minutes(1))) func spansTellOfAcquiringAndHolding() async throws {
         try await withWatchedLocks { _, locks, _, tracer in
-            try await locks.withLock(name) { _ in
+            try await locks.withLock(name, ttl: .ample) { _ in
                 let inner = tracer.startSpan("inner")
                 inner.end()
-                await #expect(throws: LockError.self) { try await locks.acquire(name) }
+                await #expect(throws: LockError.self) { try await locks.acquire(name, ttl: .ample) }
             }
             let spans = tracer.finishedSpans
             #expect(

@@ -8,6 +8,8 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2))) struct NameVersionTests {
     private let name: LockName
+    /// While it is paused, a read waits for all nodes. Otherwise the last node has 25 ms.
+    private let clock = ManualClock(isRunning: true)
 
     init() throws { name = try LockName("order/7") }
 
@@ -20,7 +22,8 @@ import Testing
     }
 
     @Test func onlyAWriteChangesAVersion() async throws {
-        try await withLockCluster(nodes: 3) { _, locks in
+        try await withLockCluster(nodes: 3, runtime: clock) { _, locks in
+            clock.pause()
             let read = await version(locks)
             let kept = try await KeptLease([name], on: locks, as: "a", wait: .none)
             _ = try await open("refused", locks)
@@ -52,14 +55,14 @@ import Testing
     @Test func everyPlainHolderCountsAsAWriter() async throws {
         try await withLockCluster(nodes: 3) { _, locks in
             let before = await version(locks)
-            let during = try await locks.withLock(name) { _ in await version(locks) }
+            let during = try await locks.withLock(name, ttl: .ample) { _ in await version(locks) }
             #expect(during.isLost)
             try await eventually { await !version(locks).isLost }
             #expect(await !version(locks).matches(before))
 
             let kept = try await KeptLease([name], on: locks, as: "a", wait: .upTo(.seconds(30)))
             let held = await version(locks)
-            async let second: Void = locks.withLock(name, wait: .upTo(.seconds(30))) { _ in }
+            async let second: Void = locks.withLock(name, ttl: .ample, wait: .upTo(.seconds(30))) { _ in }
             try await locks.expectLine(1, for: name)
             await kept.release()
             try await second
@@ -71,7 +74,7 @@ import Testing
     @Test func aPlainHolderBetweenAClaimAndItsEndIsNotHidden() async throws {
         try await withLockCluster(nodes: 3) { _, locks in
             let expected = try await open("late", locks).afterWrite
-            try await locks.withLock(name) { _ in }
+            try await locks.withLock(name, ttl: .ample) { _ in }
             locks.close(claims: ["late"], on: [name], writer: "a")
             try await eventually { await !version(locks).isLost }
             #expect(await !version(locks).matches(expected))
@@ -79,7 +82,8 @@ import Testing
     }
 
     @Test func aVersionOutlivesOneNodeAndTheRestartOfWholeOnes() async throws {
-        try await withLockCluster(nodes: 3) { servers, locks in
+        try await withLockCluster(nodes: 3, runtime: clock) { servers, locks in
+            clock.pause()
             try await eventually { await !version(locks).text.split(separator: ",").dropFirst(2).isEmpty }
             let read = await version(locks)
             await servers.nodes[0].kill()
@@ -88,16 +92,20 @@ import Testing
             #expect(await version(locks).isLost)
             await #expect(throws: LockError.self) { _ = try await open("w", locks) }
 
+            clock.resume()
             for node in servers.nodes.prefix(2) { try await node.restart() }
             try await eventually { locks.votingNodes == 3 }
+            clock.pause()
             #expect(await version(locks).matches(read))
         }
     }
 
     /// The nodes have their stamps again, but each might have gone back to an older one.
     @Test func aNodeThatMayHaveLostDataBeginsANewEpoch() async throws {
-        try await withLockCluster(nodes: 3, maximumTTL: .seconds(1)) { servers, locks in
+        try await withLockCluster(nodes: 3, maximumTTL: .seconds(1), runtime: clock) { servers, locks in
+            clock.pause()
             let read = await version(locks)
+            clock.resume()
             _ = try await locks.onEachNode(RedisCommand("HDEL", locks.keys.node, "durable"))
             for node in servers.nodes.prefix(2) {
                 await node.kill()
@@ -105,6 +113,7 @@ import Testing
                 try await node.restart()
                 try await eventually { locks.votingNodes == 3 }
             }
+            clock.pause()
             let now = await version(locks)
             #expect(!now.isLost && !now.matches(read) && !read.isReplaced(by: now))
         }
@@ -112,14 +121,15 @@ import Testing
 
     @Test(arguments: ["nobody", "another name", "a checked write", "a plain holder", "a forgotten holder"])
     func theClockTellsWhetherANameWasWrittenSinceAList(writer: String) async throws {
-        try await withLockCluster(nodes: 3) { _, locks in
+        try await withLockCluster(nodes: 3, runtime: clock) { _, locks in
+            clock.pause()
             let clock = try await locks.awaitVersions(of: [], advancingClock: true).clock
             switch writer {
-            case "another name": try await locks.withLock("order/8") { _ in }
+            case "another name": try await locks.withLock("order/8", ttl: .ample) { _ in }
             case "a checked write":
                 _ = try await open("w", locks)
                 locks.close(claims: ["w"], on: [name], writer: "a")
-            case "a plain holder", "a forgotten holder": try await locks.withLock(name) { _ in }
+            case "a plain holder", "a forgotten holder": try await locks.withLock(name, ttl: .ample) { _ in }
             default: break
             }
             if writer == "a forgotten holder" {

@@ -51,13 +51,17 @@ import Testing
                     group.addTask {
                         switch kind {
                         case .severalNames where number % 2 == 1:
-                            try await locks.withLocks([name, LockName("a")], wait: .forever) { _ in order.add(number) }
+                            try await locks.withLocks([name, LockName("a")], ttl: .ample, wait: .forever) { _ in
+                                order.add(number)
+                            }
                         case .readersAndWriters where number % 2 == 0:
-                            try await locks.withSharedLock(name, wait: .forever) { _ in order.add(number) }
+                            try await locks.withSharedLock(name, ttl: .ample, wait: .forever) { _ in order.add(number) }
                         case .slots:
-                            try await locks.withSlot(of: name, slots: 1, wait: .forever) { _ in order.add(number) }
+                            try await locks.withSlot(of: name, slots: 1, ttl: .ample, wait: .forever) { _ in
+                                order.add(number)
+                            }
                         case .election: try await Election(name, on: locks).lead { _ in order.add(number) }
-                        default: try await locks.withLock(name, wait: .forever) { _ in order.add(number) }
+                        default: try await locks.withLock(name, ttl: .ample, wait: .forever) { _ in order.add(number) }
                         }
                     }
                     try await stage.locks.expectLine(Int64(number + 1), for: name, slots: kind == .slots)
@@ -69,10 +73,11 @@ import Testing
                 // The holder asks again at once, and comes last.
                 if kind == .slots {
                     try await stage.witness.expire(held.name)
-                    try await stage.locks.withSlot(of: name, slots: 1, wait: .forever) { _ in order.add(5) }
+                    try await stage.locks.withSlot(of: name, slots: 1, ttl: .ample, wait: .forever) { _ in order.add(5)
+                    }
                 } else {
                     await stage.locks.release(held)
-                    try await stage.locks.withLock(name, wait: .forever) { _ in order.add(5) }
+                    try await stage.locks.withLock(name, ttl: .ample, wait: .forever) { _ in order.add(5) }
                 }
                 try await group.waitForAll()
             }
@@ -126,7 +131,7 @@ import Testing
                 #expect(await events.next() == .message(Array(text.utf8)))
             }
             await subscriber.close()
-            let error = await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name) }
+            let error = await #expect(throws: LockError.self) { try await stage.locks.acquire(stage.name, ttl: .ample) }
             #expect(error?.description == "the lock goes first to another client, which has waited longer")
         }
     }
@@ -147,16 +152,20 @@ import Testing
             let held = [try await hold(names[0], stage), try await hold(names[1], stage)]
             let order = Order()
             try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { try await clients[0].withLocks(names, wait: .forever) { _ in order.add(0) } }
+                group.addTask {
+                    try await clients[0].withLocks(names, ttl: .ample, wait: .forever) { _ in order.add(0) }
+                }
                 for name in names { try await stage.locks.expectLine(1, for: name) }
                 for number in 1...4 {
                     group.addTask {
-                        try await clients[number].withLock(names[number % 2], wait: .forever) { _ in order.add(number) }
+                        try await clients[number].withLock(names[number % 2], ttl: .ample, wait: .forever) { _ in
+                            order.add(number)
+                        }
                     }
                 }
                 for name in names { try await stage.locks.expectLine(3, for: name) }
                 await stage.locks.release(held[0])
-                await #expect(throws: LockError.self) { try await stage.locks.acquire(names[0]) }
+                await #expect(throws: LockError.self) { try await stage.locks.acquire(names[0], ttl: .ample) }
                 await stage.locks.release(held[1])
                 try await group.waitForAll()
             }
@@ -168,7 +177,7 @@ import Testing
         try await withClients(1, lifetime: .seconds(1)) { stage, clients in
             let second = try LockName("second")
             let outer = try await hold(stage.name, stage)
-            async let both = clients[0].acquire(all: [stage.name, second], wait: .forever)
+            async let both = clients[0].acquire(all: [stage.name, second], ttl: .ample, wait: .forever)
             try await stage.locks.expectLine(1, for: second)
             await stage.locks.release(try await hold(second, stage))
             await stage.locks.release(outer)
@@ -190,7 +199,7 @@ import Testing
             }
             try await stage.locks.expectLine(1, for: name)
             try await eventually { clients[0].localQueue.followers(of: name.text) == 2 }
-            async let seen = clients[1].withLock(name, wait: .forever) { _ in inside.value }
+            async let seen = clients[1].withLock(name, ttl: .ample, wait: .forever) { _ in inside.value }
             try await stage.locks.expectLine(2, for: name)
             await stage.locks.release(held)
             for reader in readers { try await reader.value }
@@ -203,12 +212,17 @@ import Testing
             let (name, order) = (stage.name, Order())
             let held = try await hold(name, stage)
             await #expect(throws: LockError.self) {
-                try await clients[0].withLocks([name], as: "run:1:0", wait: .upTo(.milliseconds(1))) { _ in }
+                try await clients[0].withLocks([name], as: "run:1:0", ttl: .ample, wait: .upTo(.milliseconds(1))) { _ in
+                }
             }
             try await stage.locks.expectLine(0, for: name)
-            async let later: Void = clients[1].withLocks([name], as: "run:2:0", wait: .forever) { _ in order.add(2) }
+            async let later: Void = clients[1].withLocks([name], as: "run:2:0", ttl: .ample, wait: .forever) { _ in
+                order.add(2)
+            }
             try await stage.locks.expectLine(1, for: name)
-            async let again: Void = clients[2].withLocks([name], as: "run:1:0", wait: .forever) { _ in order.add(1) }
+            async let again: Void = clients[2].withLocks([name], as: "run:1:0", ttl: .ample, wait: .forever) { _ in
+                order.add(1)
+            }
             try await stage.locks.expectLine(2, for: name)
             await stage.locks.release(held)
             _ = try await (later, again)

@@ -43,7 +43,7 @@ import Testing
             let tokens = try await withThrowingTaskGroup(of: FencingToken.self) { group in
                 for _ in 0..<12 {
                     group.addTask {
-                        try await locks.withLock(name, ttl: .seconds(5), wait: .forever) { lease in
+                        try await locks.withLock(name, ttl: .ample, wait: .forever) { lease in
                             await Task.yield()
                             return lease.token
                         }
@@ -62,13 +62,13 @@ import Testing
             let name = try LockName("taken")
             let holder = try await locks.acquire(name, ttl: .seconds(50))
             let error = await #expect(throws: LockError.self) {
-                try await locks.acquire(name, ttl: .seconds(5), wait: .upTo(.milliseconds(100)))
+                try await locks.acquire(name, ttl: .ample, wait: .upTo(.milliseconds(100)))
             }
             guard case .held = error else {
                 Issue.record("\(String(describing: error))")
                 return
             }
-            let waiter = Task { try await locks.acquire(name, ttl: .seconds(5), wait: .forever) }
+            let waiter = Task { try await locks.acquire(name, ttl: .ample, wait: .forever) }
             try await locks.expectLine(1, for: name)
             waiter.cancel()
             await #expect(throws: LockError.cancelled(name: "taken")) { try await waiter.value }

@@ -85,7 +85,7 @@ import Testing
             #expect((1...Self.lifetime.milliseconds).contains(left))
             try await scene.stage.witness.expire(scene.stage.name)
             try await scene.send("DEL", RedisArgument(scene.key.bytes + LockKeys.lineSuffix.utf8))
-            #expect(try await scene.locks.acquire(scene.stage.name).token > scene.held.token.next)
+            #expect(try await scene.locks.acquire(scene.stage.name, ttl: .ample).token > scene.held.token.next)
         }
     }
 
@@ -122,7 +122,7 @@ import Testing
         try await withScene { scene in
             try await scene.stage.witness.expire(scene.stage.name)
             if isRestored {
-                await scene.locks.release(try await scene.locks.acquire(scene.stage.name))
+                await scene.locks.release(try await scene.locks.acquire(scene.stage.name, ttl: .ample))
                 try await scene.send("SET", scene.key, RedisArgument(scene.held.owner))
             }
             #expect(await !scene.renews(scene.held.requests, scene.held.token))

@@ -10,13 +10,13 @@ import Testing
 @Suite struct PassingOnTests {
     /// Takes the lock in many tasks, again and again until `isDone`.
     private func crowd(
-        _ locks: LockCluster, _ name: LockName, ttl: Duration = .seconds(10), until isDone: @escaping () -> Bool,
+        _ locks: LockCluster, _ name: LockName, until isDone: @escaping () -> Bool,
         _ body: @escaping @Sendable (Lease) async throws -> Void
     ) async throws {
         repeat {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 for _ in 0..<16 {
-                    group.addTask { try await locks.withLock(name, ttl: ttl, wait: .forever, body) }
+                    group.addTask { try await locks.withLock(name, ttl: .ample, wait: .forever, body) }
                 }
                 try await group.waitForAll()
             }
@@ -40,7 +40,7 @@ import Testing
             let issued = tokens.withLock { $0 }
             #expect(issued == issued.sorted() && Set(issued).count == issued.count)
             // A client that asks now gets a larger token than all of them.
-            let next = try await locks.acquire(name)
+            let next = try await locks.acquire(name, ttl: .ample)
             #expect(next.token > issued[issued.count - 1])
             await locks.release(next)
             #expect(locks.localQueue.names == 0)
@@ -51,7 +51,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func aLockThatWasPassedOnIsRenewed() async throws {
         try await withLockCluster { _, locks in
             let renewed = Tally()
-            try await crowd(locks, try LockName("kept"), ttl: .seconds(1), until: { renewed.value > 0 }) { lease in
+            try await crowd(locks, try LockName("kept"), until: { renewed.value > 0 }) { lease in
                 guard lease.rounds == 0, lease.storedToken > lease.token, renewed.value == 0 else { return }
                 try await eventually { lease.renewals > 0 || !lease.isValid }
                 try lease.checkValid()
@@ -65,7 +65,9 @@ import Testing
             let (locks, checked) = (stage.locks, Tally())
             let last = Mutex<Lease?>(nil)
             try await crowd(locks, stage.name, until: { checked.value > 0 }) { lease in
-                guard let before = last.withLock({ exchange(&$0, with: lease) }), before.owner == lease.owner else {
+                guard let before = last.withLock({ exchange(&$0, with: lease) }),
+                    before.owner == lease.owner
+                else {
                     return
                 }
                 await locks.release(before)
@@ -81,14 +83,14 @@ import Testing
             let name = try LockName("left")
             for _ in 0..<20 {
                 let tasks = (0..<16).map { _ in
-                    Task { try await locks.withLock(name, wait: .forever) { _ in await Task.yield() } }
+                    Task { try await locks.withLock(name, ttl: .ample, wait: .forever) { _ in await Task.yield() } }
                 }
                 for task in tasks.dropFirst().enumerated() where task.offset % 2 == 0 { task.element.cancel() }
                 for task in tasks { _ = await task.result }
             }
             #expect(locks.localQueue.names == 0)
             // Nobody has left the lock behind.
-            await locks.release(try await locks.acquire(name))
+            await locks.release(try await locks.acquire(name, ttl: .ample))
         }
     }
 }
