@@ -48,6 +48,8 @@ private struct Bent: RequestStore {
         _ stage: Log<String>, _ store: any RequestStore, _ abandoned: AbandonedRequests = .runAgain,
         _ limits: FencingLimits = FencingLimits()
     ) -> Router<BasicRequestContext> {
+        var limits = limits
+        limits.patience = .seconds(50)
         let router = Router()
         let group = router.group().add(
             middleware: FencingMiddleware(
@@ -252,7 +254,7 @@ private struct Bent: RequestStore {
     @Test func serversThatShareAStoreActAsOne() async throws {
         let stage = Log<String>()
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let redis = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]))
+            let redis = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
             let store = RedisRequestStore(on: redis)
             try await withServer(router(stage, store)) { (one, client) async throws in
                 try await withServer(router(stage, store)) { (two, _) async throws in

@@ -92,7 +92,7 @@ import Testing
         try await LocalHTTPServer.run { request, responder in
             try await responder.answer(Int(request.path.dropFirst()) ?? 500)
         } _: { server in
-            let client = Client()
+            let client = Client.patient()
             for (status, expected, code, outcome) in cases {
                 do {
                     _ = try await HTTPResource("\(server.url)/\(status)", client: client)
@@ -123,9 +123,11 @@ import Testing
                 #expect(!"\(cause)".contains("secret"))
             }
         }
-        let client = Client()
+        let closed = try ClosedPort()
+        defer { closed.release() }
+        let client = Client.patient()
         let error = await #expect(throws: ResourceError.self) {
-            try await HTTPResource("http://127.0.0.1:1/r", client: client).read(token)
+            try await HTTPResource("http://127.0.0.1:\(closed.number)/r", client: client).read(token)
         }
         guard case .unavailable(let cause) = error else { throw try #require(error) }
         #expect(cause.code == .unreachable && cause.outcome == .notWritten)

@@ -8,22 +8,25 @@ import Testing
 @Suite(.serialized) struct ReaderTests {
     @Test(.timeLimit(.minutes(1))) func whatAReaderHasReadStaysTrueWhileItHoldsTheLock() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 1) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            var configuration = LockClusterConfiguration(nodes: [])
+            configuration.nodes = try cluster.nodeURLs.map { try RedisConfiguration(patient: $0) }
+            let ample = Duration.seconds(50)
+            configuration.nodeTimeout = ample
             _ = try await LockCluster.initialize(configuration)
-            let locks = try await LockCluster.connect(configuration)
-            let store = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]))
+            let locks = try await LockCluster.connect(configuration, patience: ample)
+            let store = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
             let page = try RedisResource("page", on: store)
             let name = try LockName("page")
 
-            let writer = try await locks.acquire(name)
+            let writer = try await locks.acquire(name, ttl: ample)
             _ = try await page.raise(to: writer.token)
             let written = try await page.apply([1], token: writer.token, key: try IdempotencyKey("first"))
             #expect(written.token == writer.token)
             await locks.release(writer)
 
             // Two readers after it; the writer, which was paused, sends once more.
-            let first = try await locks.acquireShared(name)
-            let second = try await locks.acquireShared(name)
+            let first = try await locks.acquireShared(name, ttl: ample)
+            let second = try await locks.acquireShared(name, ttl: ample)
             let read = try await page.raise(to: first.token)
             let alsoRead = try await page.raise(to: second.token)
             #expect(read == [1] && alsoRead == [1])
@@ -35,7 +38,7 @@ import Testing
             await locks.release(first)
             await locks.release(second)
 
-            let next = try await locks.acquire(name)
+            let next = try await locks.acquire(name, ttl: ample)
             _ = try await page.raise(to: next.token)
             await #expect(throws: ResourceError.self) { try await page.read(first.token) }
             await locks.release(next)
