@@ -12,7 +12,7 @@ import Testing
             let file = cluster.directory + "/pid"
             let program = """
                 echo $$ >\(file); kill -TSTP $PPID; (read a </dev/tty) 2>/dev/null
-                exec perl -e 'setpgrp or die; open F, ">", "\(file).ready"; sleep 1000'
+                exec python3 -c 'import os, time; os.setpgid(0, 0); open("\(file).ready", "w"); time.sleep(1000)'
                 """
             _ = try await holdfast(["enqueue", "q", "--dir", cluster.directory, "--", "sh", "-c", program])
             try await TerminalSession.run { terminal in

@@ -4,6 +4,7 @@ import HoldfastGateway
 import HoldfastHTTP
 import HoldfastProcess
 import RedisFixture
+import TestTags
 import TestWorld
 import Testing
 
@@ -33,7 +34,7 @@ import Testing
         }
     }
 
-    @Test(.enabled(if: Installed.has("/usr/sbin/nginx"), "install nginx-light"))
+    @Test(.lane(.slow), .enabled(if: Installed.has("/usr/sbin/nginx"), "install nginx-light"))
     func peopleSignInAtNginxUnderASubPath() async throws {
         let (secret, proxyToken) = try AccessToken.create("nginx", [.read], limits: TokenLimits(), isProxy: true)
         let (appSecret, appToken) = try AccessToken.create("app", [.read])
@@ -96,7 +97,7 @@ import Testing
         }
     }
 
-    @Test(.enabled(if: Installed.has("/usr/bin/promtool"), "install prometheus"))
+    @Test(.lane(.slow), .enabled(if: Installed.has("/usr/bin/promtool"), "install prometheus"))
     func promtoolAcceptsTheMetricsAndTheAlerts() async throws {
         try await Installed.run("promtool", "check", "rules", Installed.repository + "/packaging/prometheus/alerts.yml")
         try await GatewayFixture.with { fixture in

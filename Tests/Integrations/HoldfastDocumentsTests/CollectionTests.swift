@@ -2,6 +2,7 @@ import Foundation
 import GRDB
 import HoldfastAgents
 import HoldfastRuntime
+import TestTags
 import TestWorld
 import Testing
 
@@ -37,7 +38,7 @@ import Testing
                 .utf8)
     }
 
-    @Test func searchCitesItsPlace() async throws {
+    @Test(.lane(.slow)) func searchCitesItsPlace() async throws {
         try await withCollection { manuals in
             _ = try await manuals.add(
                 SampleFiles.pdf(pages: ["Wear gloves", "The pump weighs 12 kg"]), as: "/a/pump.pdf")
@@ -193,7 +194,7 @@ import Testing
         }
     }
 
-    @Test func aFileThatCannotBeReadIsToldOf() async throws {
+    @Test(.lane(.slow)) func aFileThatCannotBeReadIsToldOf() async throws {
         try await withCollection { manuals in
             _ = try await manuals.add(Array("text".utf8), as: "a")
             await #expect(throws: DocumentError.self) { try await manuals.add(SampleFiles.pdf(pages: [""]), as: "a") }

@@ -2,8 +2,10 @@ import Foundation
 import GRDB
 import HoldfastCluster
 import HoldfastProcess
+import HoldfastRedis
 import LocalHTTPServer
 import Synchronization
+import TestTags
 import TestWorld
 import Testing
 
@@ -15,7 +17,7 @@ import Testing
         for (name, bytes) in files { try Data(bytes).write(to: URL(filePath: "\(directory)/files/\(name)")) }
     }
 
-    @Test func addSearchAskRemove() async throws {
+    @Test(.lane(.slow)) func addSearchAskRemove() async throws {
         try await withTemporaryDirectory { directory in
             func run(_ arguments: String..., input: String = "") async throws -> Invocation {
                 try await .run(
@@ -128,13 +130,18 @@ import Testing
         #expect(ids.count == 1, "\(jobs)")
         let id = try #require(ids.first)
 
-        let worker = ["worker", "documents", "--documents", "--lease", "1s", "--store", store] + library
+        let worker = ["worker", "documents", "--documents", "--lease", "60s", "--store", store] + library
         var command = Command(Invocation.program, worker)
         (command.output, command.error) = (.null, .null)
         let killed = try await ChildProcess.start(command)
         for await _ in middle { break }
         killed.signal(.kill)
         _ = await killed.wait()
+        // This ends the lease of the killed worker.
+        let client = RedisClient(try RedisConfiguration(url: store))
+        try await client.send(
+            RedisCommand("ZUNIONSTORE", "rq:lease:documents", 1, "rq:lease:documents", "WEIGHTS", "0.5"))
+        await client.close()
 
         let manuals = try await DocumentLibrary(directory + "/library") { _ throws(DocumentError) in TestEmbeddings() }
             .collection("manuals")

@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastHTTP
+import TestTags
 import Testing
 
 @testable import HoldfastDocuments
@@ -13,17 +14,19 @@ import Testing
         return (blocks.last?.text, summary.remark)
     }
 
-    @Test func dutchIsNoRareEncoding() async throws {
+    @Test(.lane(.slow)) func dutchIsNoRareEncoding() async throws {
         let text = String(repeating: "De cliënt uit België heeft de reünie in Italië beëindigd. ", count: 4) + "Groet"
         let (read, remark) = try await read(text, .windowsCP1252, "a.txt")
         #expect(read == text && remark == nil)
     }
 
-    @Test(arguments: [
-        "", "№\n", "Sent <?xml encoding='utf-8'?>\n", "Got <html><head><meta charset=utf-8>\n",
+    @Test(
+        .lane(.slow),
+        arguments: [
+            "", "№\n", "Sent <?xml encoding='utf-8'?>\n", "Got <html><head><meta charset=utf-8>\n",
 
-        "From: a@example.com\nSubject: log\n\n",
-    ])
+            "From: a@example.com\nSubject: log\n\n",
+        ])
     func aGuessIsReported(_ start: String) async throws {
         let log = start + String(repeating: "a line of a log\n", count: 9000) + "\n" + Self.russian
         let (read, remark) = try await read(log, .windowsCP1251, start.hasPrefix("From") ? "a.eml" : "a.txt")
@@ -51,7 +54,7 @@ import Testing
         #expect(try await read(text, .ascii, "a.txt").0 == shown)
     }
 
-    @Test func romanianIsNotWestern() async throws {
+    @Test(.lane(.slow)) func romanianIsNotWestern() async throws {
         let text = String(repeating: "Bună ziua şi vă mulţumim pentru această comandă în ţară. ", count: 4) + "Salut"
         #expect(try await read(text, .windowsCP1250, "a.txt").0 == text)
     }

@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastProcess
+import TestTags
 import TestWorld
 import Testing
 
@@ -38,18 +39,18 @@ import Testing
             """
     }
 
-    @Test(.enabled(if: isInstalled)) func oldWordFiles() async throws {
+    @Test(.lane(.slow), .enabled(if: isInstalled)) func oldWordFiles() async throws {
         let bytes = try await saved(#"{\rtf1\ansi 10{\super 6} kg\par}"#, source: "rtf", as: "doc")
         #expect(try await parse(bytes).0.map(\.text) == ["10^6 kg"])
     }
 
-    @Test(.enabled(if: isInstalled)) func flatTextsKeepTheirHeadings() async throws {
+    @Test(.lane(.slow), .enabled(if: isInstalled)) func flatTextsKeepTheirHeadings() async throws {
         let file = Self.flat("text", #"<text:h text:outline-level="1">Care</text:h><text:p>Oil it.</text:p>"#)
         #expect(
             try await parse(Array(file.utf8), "a.fodt").0 == [Block(level: 1, text: "Care"), Block(text: "Oil it.")])
     }
 
-    @Test(.enabled(if: isInstalled), arguments: ["xlsx", "xls"])
+    @Test(.lane(.slow), .enabled(if: isInstalled), arguments: ["xlsx", "xls"])
     func sheetsKeepTheirOrderAndWhatDoesNotFitACell(_ format: String) async throws {
         let long = "A seal of rubber that is much wider than its column"
         let sheets = [("Parts", [long, "5"]), ("Empty", []), ("Größen", ["12 kg"])].map { name, cells in
@@ -60,7 +61,7 @@ import Testing
         #expect(try await parse(bytes).0.map(\.text) == ["Parts", "\(long) | 5", "Größen", "12 kg"])
     }
 
-    @Test(.enabled(if: isInstalled)) func hiddenSlidesKeepTheirNumbers() async throws {
+    @Test(.lane(.slow), .enabled(if: isInstalled)) func hiddenSlidesKeepTheirNumbers() async throws {
         let hidden = """
             <style:style style:name="One" style:family="drawing-page">
             <style:drawing-page-properties presentation:visibility="hidden"/></style:style>

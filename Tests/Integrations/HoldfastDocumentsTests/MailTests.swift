@@ -1,3 +1,4 @@
+import TestTags
 import Testing
 
 @testable import HoldfastDocuments
@@ -147,7 +148,7 @@ import Testing
         #expect(try await texts(mail, name).filter { !$0.hasPrefix("From: ") } == [text])
     }
 
-    @Test func aMailWithAnUnencodedPDFIsNoPDF() async throws {
+    @Test(.lane(.slow)) func aMailWithAnUnencodedPDFIsNoPDF() async throws {
         let mail = "MIME-Version: 1.0\n" + Self.multipart("mixed", "\nHi", "Content-Type: application/pdf\n\n")
         let bytes = Array(mail.utf8.dropLast()) + SampleFiles.pdf(pages: ["Wear gloves"])
         #expect(

@@ -1,3 +1,4 @@
+import TestTags
 import TestWorld
 import Testing
 
@@ -134,16 +135,18 @@ import Testing
         #expect(summary.title == "Pumps & valves")
     }
 
-    @Test(arguments: ["docx", "odt", "rtf"]) func exponentsStayApart(_ format: String) async throws {
+    @Test(.lane(.slow), arguments: ["docx", "odt", "rtf"]) func exponentsStayApart(_ format: String) async throws {
         let bytes = try await withTemporaryDirectory {
             try await SampleFiles.office("10^6^ litres", format: format, in: $0)
         }
         #expect(try await texts(bytes).last == "10^6 litres")
     }
 
-    @Test(arguments: [
-        ("docx", "(1)/(2)+√(x^(3))+√[3](y)+(n) over (k)"), ("odt", "(1)/(2)+√(x^(3))+(y)^(1/3)+((n) over (k))"),
-    ])
+    @Test(
+        .lane(.slow),
+        arguments: [
+            ("docx", "(1)/(2)+√(x^(3))+√[3](y)+(n) over (k)"), ("odt", "(1)/(2)+√(x^(3))+(y)^(1/3)+((n) over (k))"),
+        ])
     func equationsKeepTheirParts(_ format: String, _ line: String) async throws {
         let bytes = try await withTemporaryDirectory {
             try await SampleFiles.office(

@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastRuntime
+import TestTags
 import TestWorld
 import Testing
 
@@ -32,10 +33,12 @@ import Testing
         #expect(blocks.first?.line == 1)
     }
 
-    @Test(arguments: [
-        ("Привет, это руководство по насосам и клапанам.", String.Encoding.windowsCP1251),
-        ("ポンプの圧力は四バールです。点検してください。", .shiftJIS), ("Η πίεση της αντλίας είναι τέσσερα.", .isoLatin1),
-    ])
+    @Test(
+        .lane(.slow),
+        arguments: [
+            ("Привет, это руководство по насосам и клапанам.", String.Encoding.windowsCP1251),
+            ("ポンプの圧力は四バールです。点検してください。", .shiftJIS), ("Η πίεση της αντλίας είναι τέσσερα.", .isoLatin1),
+        ])
     func lettersOfOtherAlphabets(_ text: String, _ encoding: String.Encoding) async throws {
         let bytes =
             text.data(using: encoding).map { Array($0) }
@@ -118,14 +121,14 @@ import Testing
         #expect(try await parse(Array(text.utf8), name).0.last?.text == "Prüfgröße")
     }
 
-    @Test func pagesOfAPDF() async throws {
+    @Test(.lane(.slow)) func pagesOfAPDF() async throws {
         let (blocks, summary) = try await parse(SampleFiles.pdf(pages: ["First page", "", "Third page"]))
         #expect(blocks.map(\.text) == ["First page", "Third page"])
         #expect(blocks.map(\.page) == [1, 3])
         #expect(summary.remark == "no text on these pages, which may be scanned: 2")
     }
 
-    @Test(arguments: ["docx", "odt", "epub", "rtf"]) func officeFiles(_ format: String) async throws {
+    @Test(.lane(.slow), arguments: ["docx", "odt", "epub", "rtf"]) func officeFiles(_ format: String) async throws {
         let bytes = try await withTemporaryDirectory { directory in
             try await SampleFiles.office("# Pump\n\nIt is *red*.\n\n## Care\n\nOil it.", format: format, in: directory)
         }
@@ -136,8 +139,6 @@ import Testing
     }
 
     private static let unreadable: [(bytes: [UInt8], reason: String)] = [
-        (SampleFiles.pdf(pages: ["", ""]), "its 2 pages have no text, and may be scanned"),
-        (Array("%PDF-1.4\nnothing else".utf8), "pdftotext cannot read it"),
         ([0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A, 0], "it is an image"),
         ([0x1F, 0x8B, 8, 0, 0, 0], "it is compressed"),
         ([0x50, 0x4B, 3, 4, 0, 0, 0], "it is an archive"),
@@ -149,6 +150,16 @@ import Testing
         let error = await #expect(throws: DocumentError.self) { try await parse(bytes) }
         #expect(error?.code == .unreadable)
         #expect(error?.message.hasPrefix(reason) == true, "\(String(describing: error))")
+    }
+
+    @Test(
+        .lane(.slow),
+        arguments: [
+            (SampleFiles.pdf(pages: ["", ""]), "its 2 pages have no text, and may be scanned"),
+            (Array("%PDF-1.4\nnothing else".utf8), "pdftotext cannot read it"),
+        ])
+    func theReasonOfAPDFIsNamed(_ bytes: [UInt8], _ reason: String) async throws {
+        try await theReasonIsNamed(bytes, reason)
     }
 
     @Test(arguments: ["", " \n\n\t", "\u{FEFF}"]) func emptyFiles(_ text: String) async throws {

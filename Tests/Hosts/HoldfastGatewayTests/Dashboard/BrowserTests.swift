@@ -1,9 +1,10 @@
 import HoldfastAgents
 import HoldfastHTTP
+import TestTags
 import Testing
 
 /// Nothing moves under a pointer or a focus. One browser serves all scenes, because it is slow to start.
-@Suite(.timeLimit(.minutes(3)), .enabled(if: Browser.isInstalled, "install chromium and chromium-driver"))
+@Suite(.lane(.slow), .timeLimit(.minutes(3)), .enabled(if: Browser.isInstalled, "install chromium and chromium-driver"))
 struct BrowserTests {
     @Test func nobodyApprovesWhatTheyHaveNotRead() async throws {
         try await GatewayFixture.with { fixture in

@@ -2,6 +2,7 @@ import HoldfastAgents
 import HoldfastHTTP
 import HoldfastJobs
 import HoldfastWorkflows
+import TestTags
 import Testing
 
 @Suite("Pages and programs talk to workflows", .timeLimit(.minutes(3))) struct WorkflowPageTests {
@@ -70,7 +71,7 @@ import Testing
         }
     }
 
-    @Test(.enabled(if: Browser.isInstalled, "install chromium and chromium-driver"))
+    @Test(.lane(.slow), .enabled(if: Browser.isInstalled, "install chromium and chromium-driver"))
     func aPersonSendsTheEventAndControlsTheSchedule() async throws {
         try await GatewayFixture.with { fixture in
             let runs = AgentRuns(fixture.store)
