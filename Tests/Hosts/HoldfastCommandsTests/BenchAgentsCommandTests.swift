@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastProcess
+import TestTags
 import Testing
 
 /// `holdfast bench agents`, as a user runs it.
@@ -13,7 +14,7 @@ import Testing
         #expect(!outcome.error.contains(#""audit""#), "\(outcome)")
     }
 
-    @Test func wholeRunsUseTheServersOfClusterUp() async throws {
+    @Test(.lane(.alone)) func wholeRunsUseTheServersOfClusterUp() async throws {
         struct Load: Decodable {
             var place: String
             var callers, completed: Int

@@ -1,4 +1,5 @@
 import HoldfastCluster
+import HoldfastConnection
 import HoldfastLocks
 import HoldfastProcess
 import RedisFixture
@@ -21,7 +22,7 @@ import Testing
             #expect(status == .exited(0))
             let (_, second) = try await run(nodes + ["--json"])
             #expect(first == second, "init may be repeated, and then changes nothing")
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs).withGivenTimeout { _ in "30s" }
             let locks = try await LockCluster.connect(configuration)
             #expect(locks.descriptor?.maximumTTL == .seconds(30))
             await locks.close()

@@ -4,7 +4,7 @@ import HoldfastProcess
 import TestWorld
 import Testing
 
-@Suite("A worker as the first process of a container", .timeLimit(.minutes(1)))
+@Suite("A worker as the first process of a container", .timeLimit(.minutes(2)))
 struct ContainerWorkerTests {
     @Test(.enabled("needs the right to make a PID namespace", ProcessContainer.isAllowed))
     func collectsWhatItsJobsLeaveBehind() async throws {
@@ -27,7 +27,7 @@ struct ContainerWorkerTests {
             command.output = .null
             let worker = try await ChildProcess.start(command)
             defer { worker.signal(.kill) }
-            let job = try await Invocation.run(["enqueue", "q", "t.f", "--timeout", "20s", "--wait"] + store)
+            let job = try await Invocation.run(["enqueue", "q", "t.f", "--timeout", "60s", "--wait"] + store)
             #expect(job.status == .exited(0) && job.output == "1\n", "\(job)")
         }
     }

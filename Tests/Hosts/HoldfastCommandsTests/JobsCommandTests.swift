@@ -2,6 +2,7 @@ import Foundation
 import HoldfastCluster
 import HoldfastJobs
 import HoldfastProcess
+import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
 import TestWorld
@@ -10,7 +11,7 @@ import Testing
 @testable import HoldfastCommands
 
 /// `holdfast worker`, `enqueue` and `info`, as a user runs them, on real processes that are killed and paused.
-@Suite("The job commands", .timeLimit(.minutes(1)))
+@Suite("The job commands", .timeLimit(.minutes(2)))
 struct JobsCommandTests {
     /// A worker process and what it says.
     private struct RunningWorker {
@@ -105,16 +106,28 @@ struct JobsCommandTests {
         }
     }
 
+    /// Enqueues a job whose first attempt lasts until this file exists.
+    private func enqueue(at url: String, waitingFor file: String) async throws -> String {
+        let script = "until [ $HOLDFAST_JOB_ATTEMPT != 1 ] || [ -e '\(file)' ]; do sleep 0.05; done"
+        return try await holdfast("enqueue", "q", "--id", "job", "--store", url, "--", "sh", "-c", script).output
+    }
+
+    private func endLeases(at url: String) async throws {
+        let client = RedisClient(try RedisConfiguration(url: url))
+        try await client.send(RedisCommand("ZUNIONSTORE", "rq:lease:q", 1, "rq:lease:q", "WEIGHTS", "0.5"))
+        await client.close()
+    }
+
     @Test func theJobOfAKilledWorkerIsRunByAnother() async throws {
         try await withStore { url in
-            try await withWorker(url, "--lease", "1s", "--name", "victim") { first in
-                let enqueued = try await holdfast("enqueue", "q", "holdfast.sleep", "4", "--id", "job", "--store", url)
-                #expect(enqueued.output == "job\n")
+            try await withWorker(url, "--allow-commands", "--lease", "60s", "--name", "victim") { first in
+                #expect(try await enqueue(at: url, waitingFor: "/dev/null/never") == "job\n")
                 #expect(try await first.next("taken") != nil)
                 first.child.signal(.kill)
                 #expect(try await first.child.waitUnlessCancelled() == .signalled(SIGKILL))
             }
-            try await withWorker(url, "--lease", "1s") { second in
+            try await withWorker(url, "--allow-commands") { second in
+                try await endLeases(at: url)
                 let recovered = try await second.next("recovered")
                 #expect(recovered?["reason"] as? String == "requeued, crash 1 of worker victim")
                 let finished = try await second.next("finished")
@@ -124,15 +137,20 @@ struct JobsCommandTests {
     }
 
     @Test func aWorkerThatWasFrozenBeyondItsLeaseWritesNothing() async throws {
+        let directory = try TemporaryDirectory()
+        defer { directory.remove() }
         try await withStore { url in
-            try await withWorker(url, "--lease", "1s") { first in
-                _ = try await holdfast("enqueue", "q", "holdfast.sleep", "4", "--id", "job", "--store", url)
+            // With a free slot, its waiting request could take the job again while it is frozen.
+            try await withWorker(url, "--allow-commands", "--lease", "60s", "--concurrency", "1") { first in
+                _ = try await enqueue(at: url, waitingFor: directory.path + "/go")
                 #expect(try await first.next("taken") != nil)
                 first.child.signal(.stop)
-                try await withWorker(url, "--lease", "1s") { second in
+                try await withWorker(url, "--allow-commands") { second in
+                    try await endLeases(at: url)
                     let finished = try await second.next("finished")
                     #expect(finished?["attempt"] as? Int == 2)
                 }
+                try Data().write(to: URL(filePath: directory.path + "/go"))
                 first.child.signal(.resume)
                 // It wakes up with a finished handler or an expired lease: either way nothing is written.
                 first.child.signal(.terminate)

@@ -72,7 +72,7 @@ struct LockCommandTests {
     @Test func aLostLeaseEndsTheCommand() async throws {
         try await withLockNodes { cluster, nodes in
             var running = try await Running(
-                ["lock", "page", "--ttl", "1"] + nodes
+                ["lock", "page"] + nodes
                     + ["--", "sh", "-c", "trap 'echo told; exit 0' TERM; sleep 100 & echo in; wait"])
             defer { running.child.signal(.kill) }
             #expect(try await running.line() == "in")
@@ -92,7 +92,7 @@ struct LockCommandTests {
             // The command ends at SIGTERM, what it started does not.
             let stubborn = #"trap "" TERM; echo $$; while :; do sleep 1; done"#
             var running = try await Running(
-                ["lock", "page", "--ttl", "1", "--kill-after", "200ms"] + nodes
+                ["lock", "page", "--kill-after", "200ms"] + nodes
                     + ["--", "sh", "-c", "sh -c '\(stubborn)' & wait"])
             defer { running.child.signal(.kill) }
             let pid = try #require(try await running.line().flatMap { Int32($0) })

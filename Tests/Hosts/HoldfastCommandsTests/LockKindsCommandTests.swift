@@ -1,4 +1,5 @@
 import HoldfastProcess
+import TestTags
 import Testing
 
 /// The kinds of locks that `holdfast lock` can hold.
@@ -79,7 +80,7 @@ struct LockKindsCommandTests {
         }
     }
 
-    @Test func theLeaseLastsWhileACommandEndsAfterItsLimit() async throws {
+    @Test(.lane(.alone)) func theLeaseLastsWhileACommandEndsAfterItsLimit() async throws {
         try await withLockNodes { _, nodes in
             let options = ["lock", "page", "--ttl", "1500ms", "--hold-at-most", "200ms", "--kill-after", "60"]
             var slow = try await Running(options + nodes + ["--", "sh", "-c", "trap '' TERM; sleep 1.6; echo in; cat"])

@@ -1,4 +1,5 @@
 import HoldfastProcess
+import TestTags
 import Testing
 
 /// `holdfast lock` on a terminal: the command is a part of the job that the shell has started, as with env(1).
@@ -44,7 +45,7 @@ struct LockTerminalTests {
         }
     }
 
-    @Test func aStoppedCommandDoesNotOutliveItsLease() async throws {
+    @Test(.lane(.alone)) func aStoppedCommandDoesNotOutliveItsLease() async throws {
         try await onTerminal { terminal, lock in
             try await terminal.type("\(lock) --ttl 1 -- sh -c 'echo pi\"\"d $$.; exec sleep 1000'\n")
             try await terminal.shows("pid ")

@@ -1,5 +1,8 @@
 import Foundation
+import HoldfastCluster
 import HoldfastProcess
+import HoldfastRedis
+import TestTags
 import TestWorld
 import Testing
 
@@ -18,9 +21,9 @@ struct LockedCommandTests {
     }
 
     @Test func nothingOfItRunsBesideTheNextHolder() async throws {
-        try await withLockNodes { _, nodes in
+        try await withLockNodes { cluster, nodes in
             let script = "setsid sh -c 'echo $$; exec sleep 1000' & sleep 1000 & echo $!; wait; wait"
-            var first = try await Running(["lock", "page", "--ttl", "1"] + nodes + ["--", "sh", "-c", script])
+            var first = try await Running(["lock", "page", "--ttl", "20"] + nodes + ["--", "sh", "-c", script])
             defer { first.child.signal(.kill) }
             var started: [ProcessIdentity] = []
             defer { for process in started { process.signal(.kill) } }
@@ -29,6 +32,14 @@ struct LockedCommandTests {
                 started.append(try #require(ProcessIdentity(pid: pid)))
             }
             first.child.signal(.kill)
+            for process in started { try await process.waitForEnd() }
+            let early = try await holdfast(["lock", "page"] + nodes + ["--", "true"])
+            #expect(early.status == .exited(75), "they have ended while the lease still keeps others out")
+            for url in cluster.nodeURLs {
+                let client = RedisClient(try RedisConfiguration(url: url))
+                try await client.send(RedisCommand("DEL", "holdfast:lock:page"))
+                await client.close()
+            }
             let next = try await holdfast(["lock", "page", "--wait", "forever"] + nodes + ["--", "true"])
             #expect(next.status == .exited(0))
             #expect(!started.contains { $0.isAlive })
@@ -37,7 +48,7 @@ struct LockedCommandTests {
 
     /// As after the machine was suspended. The supervisor must not kill the command before `holdfast` can ask it to
     /// end.
-    @Test func isAskedToEndWhenEverythingStoodStill() async throws {
+    @Test(.lane(.alone)) func isAskedToEndWhenEverythingStoodStill() async throws {
         try await withLockNodes { _, nodes in
             let script = "trap 'echo told; exit' TERM; echo $$; while :; do sleep 0.1; done"
             var first = try await Running(["lock", "page", "--ttl", "1"] + nodes + ["--", "sh", "-c", script])
@@ -57,7 +68,7 @@ struct LockedCommandTests {
     }
 
     /// Renewals put off the moment at which it would be killed.
-    @Test func mayRunLongerThanItsLease() async throws {
+    @Test(.lane(.alone)) func mayRunLongerThanItsLease() async throws {
         try await withLockNodes { _, nodes in
             let outcome = try await holdfast(["lock", "page", "--ttl", "500ms"] + nodes + ["--", "sleep", "1"])
             #expect(outcome.status == .exited(0), "\(outcome)")

@@ -72,7 +72,8 @@ import Testing
 
     @Test func aRequestThatWaitsForALockEndsWithoutIt() async throws {
         try await serving { fixture, client, revoke in
-            let held = try await client.post("/v1/locks/shop", ["ttlSeconds": 2])
+            // A grant that takes as long as its short lease is refused, so the client may have to wait for another.
+            let held = try await client.post("/v1/locks/shop", ["ttlSeconds": 2, "waitSeconds": 50])
             #expect(held.status == 201)
             let other = try await fixture.locks.acquire("till", ttl: .seconds(50))
             let rounds = fixture.locks.acquisitionRounds

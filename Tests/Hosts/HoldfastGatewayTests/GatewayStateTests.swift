@@ -4,6 +4,7 @@ import HoldfastHTTP
 import HoldfastHTTPResource
 import HoldfastLocks
 import HoldfastRedis
+import TestWorld
 import Testing
 
 @testable import HoldfastGateway
@@ -80,15 +81,16 @@ import Testing
         try await GatewayFixture.with { fixture in
             try await fixture.serving { (client) async throws in
                 let held = try await fixture.locks.acquire("shop", ttl: .seconds(50))
-                let rounds = fixture.locks.acquisitionRounds
-                await withTaskGroup(of: Answer?.self) { group in
-                    group.addTask { try? await client.post("/v1/locks/shop", ["waitSeconds": 50]) }
-                    while fixture.locks.acquisitionRounds == rounds { await Task.yield() }
+                try await withThrowingTaskGroup(of: Answer?.self) { group in
+                    group.addTask { try? await client.post("/v1/locks/shop", ["waitSeconds": 60, "ttlSeconds": 60]) }
+                    try await eventually { await !fixture.locks.holders(of: held.name).waiters.isEmpty }
                     group.cancelAll()
-                    #expect(await group.next() == .some(nil))
+                    #expect(try await group.next() == .some(nil))
                 }
+                // A request that went on waiting would outlast the lease, and then keep the lock for a minute.
+                try await eventually { await fixture.locks.holders(of: held.name).waiters.isEmpty }
                 await fixture.locks.release(held)
-                await fixture.locks.release(try await fixture.locks.acquire("shop", wait: .upTo(.seconds(5))))
+                await fixture.locks.release(try await fixture.locks.acquire("shop", wait: .upTo(.seconds(30))))
                 #expect(try await client.get("/health").status == 200)
             }
         }

@@ -115,6 +115,11 @@ struct AgentFileWorld: Sendable {
         let status = await worker.wait()
         let last = try await runs.entries(of: id).suffix(2).map(\.event)
         #expect(status == .signalled(SIGKILL), "the worker did not come to \(point) \(visit): \(last)")
+        // This ends the leases of the dead worker.
+        for key in try await store.send(RedisCommand("KEYS", "rq:lease:*")).array?.compactMap(\.text) ?? [] {
+            try await store.send(
+                RedisCommand("ZUNIONSTORE", RedisArgument(key), 1, RedisArgument(key), "WEIGHTS", "0.5"))
+        }
     }
 
     /// Runs `body` while a worker process serves an agent file.
@@ -132,7 +137,7 @@ struct AgentFileWorld: Sendable {
     ) async throws -> ChildProcess {
         let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
             .appending(path: "agent-file-worker").path
-        var command = Command(program, servers + [file.path, "500", point, "\(visit)"])
+        var command = Command(program, servers + [file.path, "60000", point, "\(visit)"])
         command.output = .null
         command.environment = .inheritAnd(variables)
         return try await ChildProcess.start(command)

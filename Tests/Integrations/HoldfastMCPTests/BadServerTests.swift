@@ -31,11 +31,11 @@ import Testing
         try await withTemporaryDirectory { directory in
             let signal = directory + "/signal"
             #expect(try await ChildProcess.start(Command("mkfifo", [signal])).wait().isSuccess)
-            var limits = MCPLimits()
-            limits.reply = .milliseconds(200)
-            limits.end = .milliseconds(100)
-            try await ShellServer.run(variables: ["SIGNAL": signal], limits: limits) { act in
+            let clock = ManualClock(isRunning: true)
+            try await ShellServer.run(variables: ["SIGNAL": signal], runtime: clock) { act in
                 let before = try await act.act("work")
+                let pid = try #require(before.string?.split(separator: " ").last.flatMap { Int32($0) })
+                let server = try #require(ProcessIdentity(pid: pid))
                 await withTaskGroup(of: Void.self) { group in
                     group.addTask { _ = try? await act.act("freeze") }
                     var reader = Command("cat", [signal])
@@ -43,7 +43,14 @@ import Testing
                     _ = try? await ChildProcess.start(reader).output?.readAll()
                     group.cancelAll()
                 }
-                let after = try await act.act("work")
+                async let next = act.act("work")
+                // Time passes quickly only for the server that hangs.
+                try await eventually {
+                    guard server.isAlive else { return true }
+                    clock.advance(by: .milliseconds(500))
+                    return false
+                }
+                let after = try await next
                 #expect(after.string?.hasPrefix("done by") == true && after != before)
             }
         }
@@ -95,10 +102,12 @@ import Testing
 
     /// Most often a variable or a package is missing.
     @Test func aServerThatEndsAtOnceSaysWhy() async throws {
+        var limits = MCPLimits()
+        limits.end = .seconds(30)
         for round in 0..<10 {
             // The request may find its input closed, or not yet.
             let pause = round < 3 ? "sleep 0.1;" : ""
-            let client = MCPClient(command: ["sh", "-c", "exec <&-; \(pause) echo no key >&2; exit 4"])
+            let client = MCPClient(command: ["sh", "-c", "exec <&-; \(pause) echo no key >&2; exit 4"], limits: limits)
             let error = await #expect(throws: MCPError.self) { try await client.tools() }
             let message = error?.message ?? ""
             #expect(message.contains("exit status 4") && message.contains("no key"), "\(message)")

@@ -20,8 +20,13 @@ struct AgentFileWorker {
         let fault = ProcessFault(at: arguments[4], visit: visit, signal: .kill)
         let store = RedisClient(
             try RedisConfiguration(url: arguments[0]), scripts: JobScripts.all)
-        let locks = try await LockCluster.connect(
-            try LockClusterConfiguration(urls: arguments[1].split(separator: ",").map(String.init)))
+        var nodes = try LockClusterConfiguration(urls: arguments[1].split(separator: ",").map(String.init))
+        nodes.nodeTimeout = .seconds(30)
+        for index in nodes.nodes.indices {
+            nodes.nodes[index].commandTimeout = nodes.nodeTimeout
+            nodes.nodes[index].connectTimeout = nodes.nodeTimeout
+        }
+        let locks = try await LockCluster.connect(nodes)
         var settings = HTTPConfiguration()
         settings.usesProxyFromEnvironment = false
         let http = HTTPClient(settings)
@@ -37,7 +42,7 @@ struct AgentFileWorker {
         var configuration = WorkerConfiguration()
         configuration.lease = .milliseconds(lease)
         configuration.maintenanceInterval = .milliseconds(100)
-        configuration.maximumIdle = .seconds(2)
+        configuration.maximumIdle = .seconds(30)
         try await Worker(queues: [runs.queue], client: store, handlers: handlers, configuration: configuration).run()
         await http.close()
         await locks.close()

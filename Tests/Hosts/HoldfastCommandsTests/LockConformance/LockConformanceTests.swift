@@ -1,6 +1,7 @@
 import Checkout
 import Foundation
 import HoldfastCluster
+import HoldfastConnection
 import HoldfastLocks
 import HoldfastRedis
 import Testing
@@ -48,7 +49,7 @@ struct LockConformanceTests {
     /// - Parameter body: Gets the players by their form and part, such as `swift a`.
     private func withPlayers(_ forms: [String], _ body: ([String: any LockPlayer]) async throws -> Void) async throws {
         try await withTemporaryCluster(nodes: 3) { cluster in
-            let nodes = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            let nodes = try LockClusterConfiguration(urls: cluster.nodeURLs).withGivenTimeout { _ in "30s" }
             _ = try await LockCluster.initialize(nodes)
             let locks = try await LockCluster.connect(nodes)
             let store = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]))

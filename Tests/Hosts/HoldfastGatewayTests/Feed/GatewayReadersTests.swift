@@ -13,7 +13,10 @@ import Testing
             try await runs.start("clerk", "go", id: "r")
             let (readers, messages) = (40, 10)
             let (begun, begins) = AsyncStream<Void>.makeStream()
-            try await fixture.serving { client in
+            // Each heartbeat would read once more.
+            var configuration = GatewayConfiguration()
+            configuration.limits.heartbeat = .seconds(3600)
+            try await fixture.serving(configuration) { client in
                 try await withThrowingTaskGroup(of: [String].self) { group in
                     for reader in 0..<readers {
                         group.addTask {

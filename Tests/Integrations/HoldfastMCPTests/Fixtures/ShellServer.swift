@@ -1,5 +1,6 @@
 import HoldfastAgents
 import HoldfastMCP
+import HoldfastRuntime
 import Testing
 
 /// An MCP server that is a small shell script. The argument `do` of its tool `act` says how it misbehaves.
@@ -35,9 +36,10 @@ enum ShellServer {
     /// Runs `body` with the tool `act`.
     static func run(
         trustsAnnotations: Bool = false, variables: [String: String] = [:], limits: MCPLimits = MCPLimits(),
+        runtime: any Runtime = LiveRuntime(),
         _ body: (AnyTool) async throws -> Void
     ) async throws {
-        let client = MCPClient(command: ["sh", "-c", script], environment: variables, limits: limits)
+        let client = MCPClient(command: ["sh", "-c", script], environment: variables, limits: limits, runtime: runtime)
         do {
             let tools = try await client.tools(trustsAnnotations: trustsAnnotations)
             #expect(tools.map(\.name) == ["act"])
