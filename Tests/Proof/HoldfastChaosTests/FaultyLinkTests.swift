@@ -3,6 +3,7 @@ import HoldfastRuntime
 import NIOCore
 import NIOPosix
 import RedisFixture
+import TestWorld
 import Testing
 
 @testable import HoldfastChaos
@@ -15,6 +16,8 @@ import Testing
         var client: RedisClient
         /// Beside it.
         var direct: RedisClient
+        /// The clock of `client`.
+        var clock: ManualClock
     }
 
     private func withLink(_ body: (Bench) async throws -> Void) async throws {
@@ -22,10 +25,12 @@ import Testing
             let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
             let link = try await FaultyLink.start(server.port, on: group, runtime: LiveRuntime())
             var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(link.port)")
-            configuration.commandTimeout = .milliseconds(500)
-            configuration.connectTimeout = .seconds(1)
+            (configuration.commandTimeout, configuration.connectTimeout) = (.seconds(30), .seconds(30))
+            configuration.maximumBackoff = .milliseconds(100)
+            let clock = ManualClock(isRunning: true)
             let direct = RedisClient(try RedisConfiguration(url: "redis://127.0.0.1:\(server.port)"))
-            let bench = Bench(link: link, client: RedisClient(configuration), direct: direct)
+            let bench = Bench(
+                link: link, client: RedisClient(configuration, runtime: clock), direct: direct, clock: clock)
             func close() async throws {
                 await bench.client.close()
                 await direct.close()
@@ -51,6 +56,21 @@ import Testing
         _ = try await client.send(RedisCommand("SET", RedisArgument(key), 1))
     }
 
+    /// Expects a write to fail. The client's time runs out only after the write has met the fault.
+    private func fail(_ key: String, _ bench: Bench, by kind: FaultSpec.Kind) async throws {
+        let ends = Log<Void>()
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                await #expect(throws: RedisError.self) { try await set(key, bench.client) }
+                ends.add(())
+            }
+            try await eventually {
+                if bench.link.counters.struck(by: LinkFault(kind: kind)) > 0 { bench.clock.advance(by: .seconds(5)) }
+                return !ends.all.isEmpty
+            }
+        }
+    }
+
     /// Until the server has the key; the test's time limit bounds the wait.
     private func arrival(of key: String, _ client: RedisClient) async throws {
         while try await !exists(key, client) { await Task.yield() }
@@ -68,7 +88,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func lostRepliesLeaveTheEffectBehind() async throws {
         try await withLink { bench in
             try await bench.link.set(LinkFault(kind: .dropReplies))
-            await #expect(throws: RedisError.self) { try await set("k", bench.client) }
+            try await fail("k", bench, by: .dropReplies)
             let isThere = try await exists("k", bench.direct)
             #expect(isThere, "obeyed, and nobody was told")
             #expect(bench.link.counters.dropped > 0)
@@ -78,7 +98,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func lostRequestsNeverArrive() async throws {
         try await withLink { bench in
             try await bench.link.set(LinkFault(kind: .dropRequests))
-            await #expect(throws: RedisError.self) { try await set("k", bench.client) }
+            try await fail("k", bench, by: .dropRequests)
             try await bench.link.set(nil)
             // The hole has cost the connection; another one is made.
             while (try? await set("after", bench.client)) == nil { await Task.yield() }
@@ -91,7 +111,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func lateRequestsArriveAfterTheirSenderHasGivenUp() async throws {
         try await withLink { bench in
             try await bench.link.set(LinkFault(kind: .lateRequests))
-            await #expect(throws: RedisError.self) { try await set("k", bench.client) }
+            try await fail("k", bench, by: .lateRequests)
             let isThere = try await exists("k", bench.direct)
             #expect(!isThere)
             await bench.client.close()
@@ -120,7 +140,7 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func resetConnectionsFailAndComeBack() async throws {
         try await withLink { bench in
             try await bench.link.set(LinkFault(kind: .reset))
-            await #expect(throws: RedisError.self) { try await set("k", bench.client) }
+            try await fail("k", bench, by: .reset)
             #expect(bench.link.counters.resets > 0)
             try await bench.link.set(nil)
             while (try? await set("after", bench.client)) == nil { await Task.yield() }
@@ -133,12 +153,10 @@ import Testing
             for round in 1...3 {
                 try await bench.link.set(LinkFault(kind: .refuse))
                 #expect(await bench.link.isRefusing())
-                await #expect(throws: RedisError.self) { try await set("refused-\(round)", bench.client) }
+                try await fail("refused-\(round)", bench, by: .refuse)
                 try await bench.link.set(nil)
                 #expect(await !bench.link.isRefusing() && bench.link.port == port)
-                var isBack = false
-                for _ in 0..<40 where !isBack { isBack = (try? await set("back-\(round)", bench.client)) != nil }
-                #expect(isBack, "in round \(round)")
+                try await eventually { (try? await set("back-\(round)", bench.client)) != nil }
             }
             let arrived = try await bench.direct.send(RedisCommand("KEYS", "refused-*").idempotent).array
             #expect(arrived?.isEmpty == true)

@@ -18,6 +18,8 @@ import Testing
         var fleet: Fleet
         var cluster: LocalCluster
         var links: Links
+        /// The clock of the injector. A fault lasts while it is paused.
+        var clock: ManualClock
 
         /// Once the fault was begun.
         func begun() async throws {
@@ -35,7 +37,7 @@ import Testing
     private func withInjector(
         _ fault: FaultSpec, compiler: String? = nil, worker: String? = nil, _ body: (Bench) async throws -> Void
     ) async throws {
-        let runtime = LiveRuntime()
+        let (runtime, clock) = (LiveRuntime(), ManualClock(isRunning: true))
         try await withTemporaryCluster(nodes: 2, stores: 0) { cluster in
             var fault = fault
             fault.spans = [.milliseconds(500) ... .milliseconds(500)]
@@ -62,8 +64,9 @@ import Testing
                 strangers: Strangers(command: { _, _, _ in Command("true") }, log: { _ in "" }),
                 orders: ChaosOrders(directory: cluster.directory),
                 history: try HistoryWriter(path: "\(cluster.directory)/chaos.jsonl", client: "chaos", number: 0),
-                runtime: runtime, holders: Holders(directory: "/nonexistent"))
-            do { try await body(Bench(injector: injector, fleet: fleet, cluster: cluster, links: links)) } catch {
+                runtime: clock, holders: Holders(directory: "/nonexistent"))
+            let bench = Bench(injector: injector, fleet: fleet, cluster: cluster, links: links, clock: clock)
+            do { try await body(bench) } catch {
                 await links.close()
                 throw error
             }
@@ -84,6 +87,7 @@ import Testing
         try await withInjector(fault, worker: worker) { bench in
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await bench.fleet.run() }
+                try await eventually { !bench.fleet.members.isEmpty }
                 group.addTask { await bench.injector.run() }
                 try await bench.begun()
                 let marker = bench.cluster.directory + "/at-its-end"
@@ -134,16 +138,16 @@ import Testing
         try await withInjector(FaultSpec(.delay, on: .majority, .at([.zero]))) { bench in
             let clients = try used.map(bench.client)
             for client in clients { _ = try await client.send(RedisCommand("PING").idempotent) }
-            // Side by side and throughout, because the delays of one client could use up the fault's time.
-            await withTaskGroup(of: Void.self) { group in
-                for client in clients {
-                    group.addTask {
-                        while !Task.isCancelled { _ = try? await client.send(RedisCommand("PING").idempotent) }
-                    }
+            bench.clock.pause()
+            async let run: Void = bench.injector.run()
+            for (node, client) in zip(used, clients) {
+                try await eventually {
+                    _ = try await client.send(RedisCommand("PING").idempotent)
+                    return bench.links.link(FaultPlan.Link(worker: 0, node: node)).counters.delayed > 0
                 }
-                await bench.injector.run()
-                group.cancelAll()
             }
+            bench.clock.resume()
+            await run
             for client in clients { await client.close() }
             let tally = bench.injector.tallies[0]
             #expect(tally.injected == 1 && tally.confirmed == used.count - 1 && tally.unhealed == 0, "\(tally)")
@@ -167,16 +171,17 @@ import Testing
     @Test func aLinkThatCannotListenAgainLeavesTheRunUndecided() async throws {
         try await withInjector(FaultSpec(.refuse, on: .majority, .at([.zero]))) { bench in
             let link = bench.links.link(FaultPlan.Link(worker: 0, node: 0))
+            bench.clock.pause()
             async let run: Void = bench.injector.run()
             link.reserve.release()
             var thief: (any Channel)?
-            // The port is in use until the link refuses. A connection that probes for that moment can hang for a
-            // second, which is longer than the fault.
+            // The port is in use until the link refuses.
             try await eventually {
                 thief = try? await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
                     .bind(host: "127.0.0.1", port: link.port).get()
                 return thief != nil
             }
+            bench.clock.resume()
             await run
             try await thief?.close()
             let tally = bench.injector.tallies[0]
@@ -191,6 +196,7 @@ import Testing
 
     @Test func aNodeThatCannotBeHealedDoesNotKeepTheOthersFromIt() async throws {
         try await withInjector(FaultSpec(.memoryLimit, on: .majority, .at([.zero]))) { bench in
+            bench.clock.pause()
             async let run: Void = bench.injector.run()
             let second = RedisClient(try RedisConfiguration(url: bench.cluster.nodeURLs[1]))
             func limit() async throws -> String? {
@@ -198,6 +204,7 @@ import Testing
             }
             try await eventually { try await limit() == "1" }
             await bench.cluster.nodes[0].kill()
+            bench.clock.resume()
             await run
             let after = try await limit()
             await second.close()

@@ -1,18 +1,27 @@
 import HoldfastCluster
 import HoldfastLocks
-import HoldfastMeasurement
 import HoldfastRedis
+import HoldfastRuntime
+import TestWorld
 import Testing
+
+@testable import HoldfastMeasurement
 
 @Suite(.serialized) struct LockLoadTests {
     private func withLocks(
-        nodes: Int, _ body: (LocalCluster, LockCluster, NIOTransport) async throws -> Void
+        nodes: Int, runtime: any Runtime = LiveRuntime(),
+        _ body: (LocalCluster, LockCluster, NIOTransport) async throws -> Void
     ) async throws {
         try await withTemporaryCluster(nodes: nodes, stores: 0) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            configuration.nodeTimeout = .seconds(30)
+            for index in configuration.nodes.indices {
+                configuration.nodes[index].commandTimeout = configuration.nodeTimeout
+                configuration.nodes[index].connectTimeout = configuration.nodeTimeout
+            }
             _ = try await LockCluster.initialize(configuration)
             let transport = NIOTransport()
-            let locks = try await LockCluster.connect(configuration, transport: transport)
+            let locks = try await LockCluster.connect(configuration, transport: transport, runtime: runtime)
             do { try await body(cluster, locks, transport) } catch {
                 await locks.close()
                 throw error
@@ -23,9 +32,17 @@ import Testing
 
     @Test(.timeLimit(.minutes(1)), arguments: LockLoad.Place.allCases)
     func ownNamesCostOneRoundTripEach(_ place: LockLoad.Place) async throws {
-        try await withLocks(nodes: 1) { _, locks, transport in
+        let clock = ManualClock(isRunning: true)
+        try await withLocks(nodes: 1, runtime: clock) { _, locks, transport in
             let load = LockLoad(clients: 3, names: .own, place: place, for: .milliseconds(200))
-            let figures = try await load.run(on: locks, over: transport)
+            try await locks.waitForAllNodes()
+            // The load ends after a number of cycles, however long they take.
+            clock.pause()
+            async let running = load.run(on: locks, over: transport)
+            try await eventually { locks.acquisitionRounds > 300 }
+            clock.advance(by: load.span)
+            let figures = try await running
+            clock.resume()
             #expect(figures.cycles > 3 && figures.cycles == figures.acquire.count)
             #expect(figures.roundTripsPerAcquire == 1 && figures.fastPathShare == 1)
             // A grant and a release on one connection; those of several clients share writes.

@@ -17,8 +17,12 @@ import Testing
             func held(flags: String) async throws -> Set<Int>? {
                 let node = ClusterNode.list(
                     "\(id) \(server.address)@1 \(flags) - 0 0 1 connected", asked: server.address)
-                try await eventually { await probe.slotsWithKeys(among: [slot], of: node[0]) != nil }
-                return await probe.slotsWithKeys(among: [slot], of: node[0])
+                var slots: Set<Int>?
+                try await eventually {
+                    slots = await probe.slotsWithKeys(among: [slot], of: node[0])
+                    return slots != nil
+                }
+                return slots
             }
             #expect(try await held(flags: "master") == [slot])
             #expect(try await held(flags: "master,fail") == [])
