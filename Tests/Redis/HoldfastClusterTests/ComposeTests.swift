@@ -4,6 +4,7 @@ import Foundation
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
+import TestTags
 import TestWorld
 import Testing
 import Yams
@@ -111,7 +112,8 @@ struct ComposeTests {
         let readiness = await Readiness.await(
             .child(child), port: port, patience: .seconds(30), runtime: LiveRuntime())
         #expect(readiness == .ready)
-        let client = RedisClient(try RedisConfiguration(url: "redis://127.0.0.1:\(port)"))
+        let url = "redis://127.0.0.1:\(port)?socket_connect_timeout=60&socket_timeout=60"
+        let client = RedisClient(try RedisConfiguration(url: url))
         for setting in role == .lockNode ? ServerSetting.lockNode() : ServerSetting.store() {
             let reply = try await client.send(RedisCommand("CONFIG", "GET", RedisArgument(setting.name)))
             #expect(reply.array?.last?.text == setting.value, "\(setting.name)")
@@ -120,7 +122,7 @@ struct ComposeTests {
         await child.terminate(grace: .seconds(5))
     }
 
-    @Test(.enabled("Docker Compose is not installed", { await ComposeTests.compose() != nil }))
+    @Test(.lane(.slow), .enabled("Docker Compose is not installed", { await ComposeTests.compose() != nil }))
     func composeAcceptsIt() async throws {
         var command = try #require(await Self.compose())
         command.arguments += ["--file", Self.root + "/docker-compose.yml", "config", "--quiet"]

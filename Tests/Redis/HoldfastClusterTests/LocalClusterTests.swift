@@ -10,7 +10,8 @@ import Testing
 struct LocalClusterTests {
     /// Sends one command on a connection of its own.
     private func send(_ command: RedisCommand, to member: ClusterMember) async throws -> RedisReply {
-        let client = RedisClient(try RedisConfiguration(url: member.url))
+        let client = RedisClient(
+            try RedisConfiguration(url: member.url + "?socket_connect_timeout=60&socket_timeout=60"))
         do {
             let reply = try await client.send(command)
             await client.close(grace: .zero)

@@ -1,11 +1,13 @@
 import HoldfastCluster
 import HoldfastRedis
+import TestTags
 import TestWorld
 import Testing
 
 /// A store with replicas and real Sentinels.
 @Suite(.timeLimit(.minutes(3))) struct ReplicatedStoreTests {
-    @Test func clientsFollowAFailoverAndTheRolesSurviveARestart() async throws {
+    /// Sentinels judge by real time: they would replace any server that stalls for a second.
+    @Test(.lane(.alone)) func clientsFollowAFailoverAndTheRolesSurviveARestart() async throws {
         try await withTemporaryDirectory { directory in
             var configuration = ClusterConfiguration(nodes: 0, directory: directory)
             configuration.replicas = 2

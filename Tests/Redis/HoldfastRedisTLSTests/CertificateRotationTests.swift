@@ -24,7 +24,6 @@ import Testing
                     identity: .init(certificateFile: directory + "/client.pem", keyFile: directory + "/client.key"))
                 var configuration = server.configuration
                 configuration.secure = true
-                configuration.connectTimeout = .seconds(20)
                 let failures = Log<String>()
                 let client = RedisClient(
                     configuration, transport: try NIOTransport(tls),

@@ -15,11 +15,11 @@ import Testing
         ]
         try await RedisServer.with(tls: true, in: directory, Certificates.redisArguments(in: directory) + settings) {
             let place = "://:data@localhost:\($0.port)"
-            let node = RedisClient(try RedisConfiguration(url: "rediss" + place), transport: transport)
+            let node = RedisClient(try RedisConfiguration(url: "rediss" + place).patient, transport: transport)
             try await node.send(RedisCommand("CLUSTER", "ADDSLOTSRANGE", 0, 16_383))
             await node.close()
             let client = RedisClient(
-                try RedisConfiguration(url: "rediss+cluster" + place + "?partitions=3"), transport: transport)
+                try RedisConfiguration(url: "rediss+cluster" + place + "?partitions=3").patient, transport: transport)
             for partition in client.partitions {
                 let count = RedisCommand("INCR", RedisArgument(partition.configuration.key("n")))
                 #expect(try await partition.send(count).integer == 1)
@@ -41,11 +41,11 @@ import Testing
             ]
         try await RedisServer.with(tls: true, in: directory, settings) { server in
             let node = RedisClient(
-                try RedisConfiguration(url: "rediss://localhost:\(server.port)"), transport: transport)
+                try RedisConfiguration(url: "rediss://localhost:\(server.port)").patient, transport: transport)
             try await node.send(RedisCommand("CLUSTER", "ADDSLOTSRANGE", 0, 16_383))
             await node.close()
             let store = try RedisConfiguration(url: "rediss+cluster://localhost:\(server.port)?failover_timeout=60")
-            let client = RedisClient(store, transport: transport)
+            let client = RedisClient(store.patient, transport: transport)
             #expect(try await client.send(RedisCommand("PING")).text == "PONG")
             let lent = try await client.withBlockingConnection { try await $0.send(RedisCommand("PING")) }
             #expect(lent.text == "PONG")

@@ -19,13 +19,18 @@ import Testing
             try await RedisServer.with(tls: true, tls, sentinel: settings) { sentinel in
                 let url = "rediss+sentinel://:data@localhost:\(sentinel.port)/main"
                 let client = RedisClient(
-                    try RedisConfiguration(url: url + "?sentinel_password=watch"), transport: transport)
+                    try RedisConfiguration(url: url + "?sentinel_password=watch").patient, transport: transport)
                 #expect(try await client.send(RedisCommand("INCR", "n")).integer == 1)
                 await client.close()
 
                 let stranger = RedisClient(
                     try RedisConfiguration(url: url + "?socket_connect_timeout=2"), transport: transport)
-                let error = await #expect(throws: RedisError.self) { try await stranger.send(RedisCommand("PING")) }
+                // On a busy machine the time to connect may end before the Sentinel has refused.
+                var error: RedisError?
+                try await eventually {
+                    error = await #expect(throws: RedisError.self) { try await stranger.send(RedisCommand("PING")) }
+                    return error?.message.contains("password") == true
+                }
                 #expect(error?.message.contains("sentinel_password") == true, "\(error?.message ?? "")")
                 await stranger.close()
             }

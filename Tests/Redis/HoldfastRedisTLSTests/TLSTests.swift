@@ -23,7 +23,8 @@ import Testing
     /// The first event of a client: nil when it connected, otherwise why not.
     private func outcome(_ server: RedisServer, host: String = "localhost", _ tls: RedisTLS) async throws -> RedisError?
     {
-        var configuration = RedisConfiguration(address: .tcp(host: host, port: server.port))
+        var configuration = server.configuration
+        configuration.address = .tcp(host: host, port: server.port)
         configuration.secure = true
         let events = AsyncStream.makeStream(of: ConnectionEvent.self)
         let client = RedisClient(

@@ -1,6 +1,7 @@
 import HoldfastProcess
 import HoldfastRuntime
 import RedisFixture
+import TestWorld
 import Testing
 
 @testable import HoldfastRedis
@@ -79,9 +80,17 @@ import Testing
         try await RedisServer.with { server in
             var configuration = server.configuration
             configuration.commandTimeout = .milliseconds(300)
-            try await withClient(configuration) { client async throws in
+            let clock = ManualClock()
+            try await withClient(configuration, runtime: clock) { client async throws in
                 let reply = try await client.withBlockingConnection { connection in
-                    try await connection.send(.blpop(["list"], timeout: .milliseconds(900)))
+                    let id = try #require(try await connection.send(RedisCommand("CLIENT", "ID")).integer)
+                    async let popped = connection.send(.blpop(["list"], timeout: .seconds(600)))
+                    try await blocked(client, 1)
+                    clock.advance(by: .milliseconds(900))
+                    // Enough for a watchdog that does not allow for the wait.
+                    try await Task.sleep(for: .milliseconds(300))
+                    try await client.send(RedisCommand("CLIENT", "UNBLOCK", RedisArgument(id)))
+                    return try await popped
                 }
                 #expect(reply.isNull)
             }

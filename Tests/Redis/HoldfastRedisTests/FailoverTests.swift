@@ -20,7 +20,7 @@ import Testing
 
         /// Of a client that may look again at any time.
         var configuration: RedisConfiguration {
-            var configuration = RedisConfiguration(address: .unix(path: path))
+            var configuration = RedisConfiguration(address: .unix(path: path)).patient
             configuration.firstBackoff = .milliseconds(1)
             configuration.maximumBackoff = .milliseconds(1)
             return configuration
@@ -135,7 +135,7 @@ import Testing
     /// Some use a replica on purpose, and sometimes try to write.
     @Test func aServerThatIsAlwaysReadOnlyIsNotHammered() async throws {
         try await withServers { address, first, _ in
-            try await ask(first, RedisCommand("REPLICAOF", "127.0.0.1", "1"))
+            try await ask(first, RedisCommand("REPLICAOF", "127.0.0.1", "0"))
             var configuration = address.configuration
             configuration.maximumBackoff = .seconds(3600)
             try await withClient(configuration) { client in

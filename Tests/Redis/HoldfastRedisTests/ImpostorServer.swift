@@ -45,7 +45,7 @@ final class ImpostorServer: Sendable {
     }
 
     var configuration: RedisConfiguration {
-        var configuration = RedisConfiguration(address: .tcp(host: "127.0.0.1", port: port))
+        var configuration = RedisConfiguration(address: .tcp(host: "127.0.0.1", port: port)).patient
         configuration.firstBackoff = .milliseconds(1)
         configuration.maximumBackoff = .milliseconds(10)
         return configuration

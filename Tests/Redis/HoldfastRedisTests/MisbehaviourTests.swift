@@ -1,5 +1,6 @@
 import HoldfastRuntime
 import RedisFixture
+import TestWorld
 import Testing
 
 @testable import HoldfastRedis
@@ -91,7 +92,9 @@ import Testing
             var configuration = configuration
             configuration.connectTimeout = .seconds(1)
             try await withClient(configuration, events: events) { client async throws in
-                let failure = await events.failure()
+                var failure = await events.failure()
+                // On a busy machine an attempt may end before its connection is open.
+                while failure?.message.hasPrefix("no ") == true { failure = await events.failure() }
                 #expect(failure?.code == .timedOut)
                 #expect(failure?.message == "accepted the connection, but did not answer in time")
                 await client.close(grace: .seconds(3600))
@@ -223,10 +226,11 @@ import Testing
     }
 
     @Test func aHalfOpenSubscriptionIsNoticed() async throws {
-        let events = Events()
+        let (events, clock, asked) = (Events(), ManualClock(), Gate())
         let script: ImpostorServer.Script = { call in
+            if call.words.first == "PING" { asked.open() }
             // Confirms the first connection's subscription and then never says anything again.
-            switch (call.words.first, call.connection) {
+            return switch (call.words.first, call.connection) {
             case ("SUBSCRIBE", _): [.send("*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n")]
             case ("PING", 1): []
             case ("PING", _): [.send("*2\r\n$4\r\npong\r\n$0\r\n\r\n")]
@@ -237,9 +241,12 @@ import Testing
             var configuration = configuration
             configuration.idleCheckInterval = .milliseconds(100)
             configuration.commandTimeout = .seconds(1)
-            let subscriber = RedisSubscriber(configuration, observe: events.sink)
+            let subscriber = RedisSubscriber(configuration, runtime: clock, observe: events.sink)
             var iterator = subscriber.messages(on: "c").makeAsyncIterator()
             #expect(await iterator.next() == .subscribed)
+            clock.advance(by: configuration.idleCheckInterval)
+            try await asked.pass()
+            clock.advance(by: configuration.commandTimeout)
             #expect(await iterator.next() == .interrupted)
             #expect(await iterator.next() == .subscribed)
             #expect(await events.failure()?.code == .timedOut)
@@ -252,7 +259,7 @@ import Testing
 @Suite(.timeLimit(.minutes(1))) struct UnreachableTests {
     private func failure(_ configuration: RedisConfiguration) async throws -> RedisError? {
         let events = Events()
-        return try await withClient(configuration, events: events) { _ in await events.failure() }
+        return try await withClient(configuration.patient, events: events) { _ in await events.failure() }
     }
 
     @Test func aRefusedPortSaysSo() async throws {

@@ -74,7 +74,8 @@ import Testing
                 ]
                 try await RedisServer.with(sentinel: monitor) { sentinel in
                     let store = try RedisConfiguration(
-                        url: "redis+sentinel://\(sentinel.address)/main?replicas=1&replica_timeout=0.3")
+                        url: "redis+sentinel://\(sentinel.address)/main?replicas=1&replica_timeout=0.3"
+                    ).patient
                     try await eventually {
                         await StoreDiagnosis.examine(store).problems.contains {
                             $0.what.contains("pass over \(backup.address), so each command waits for 2")

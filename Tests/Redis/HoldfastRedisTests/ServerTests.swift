@@ -302,7 +302,7 @@ import Testing
         let acl = ["--user", "worker", "on", ">s3cret", "~*", "+@all", "--user", "default", "off"]
         try await RedisServer.with(acl) { server in
             let url = "unix://worker:s3cret@\(server.socketPath)?db=3&client_name=me"
-            try await withClient(try RedisConfiguration(url: url)) { client async throws in
+            try await withClient(try RedisConfiguration(url: url).patient) { client async throws in
                 try await client.send(RedisCommand("SET", "k", "v"))
                 let text = try await client.send(RedisCommand("CLIENT", "INFO")).text ?? ""
                 #expect(text.contains(" name=me ") && text.contains(" db=3 ") && text.contains(" user=worker "))
@@ -318,7 +318,7 @@ import Testing
             try await withClient(server.configuration, events: nobody) { _ in
                 #expect(await nobody.failure()?.message.contains("requires a password") == true)
             }
-            var database = try RedisConfiguration(url: url)
+            var database = try RedisConfiguration(url: url).patient
             database.database = 99
             let outside = Events()
             try await withClient(database, events: outside) { _ in

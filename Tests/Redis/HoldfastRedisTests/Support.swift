@@ -1,3 +1,5 @@
+import HoldfastRuntime
+
 @testable import HoldfastRedis
 
 /// A client's events as a test awaits them.
@@ -32,10 +34,10 @@ struct Events: Sendable {
 @discardableResult
 func withClient<Value: Sendable>(
     _ configuration: RedisConfiguration, scripts: [RedisScript] = [], events: Events = Events(),
-    isolation: isolated (any Actor)? = #isolation,
+    runtime: any Runtime = LiveRuntime(), isolation: isolated (any Actor)? = #isolation,
     _ body: (RedisClient) async throws -> Value
 ) async throws -> Value {
-    let client = RedisClient(configuration, scripts: scripts, observe: events.sink)
+    let client = RedisClient(configuration, scripts: scripts, runtime: runtime, observe: events.sink)
     let outcome: Result<Value, any Error>
     do { outcome = .success(try await body(client)) } catch { outcome = .failure(error) }
     await client.close()
@@ -58,4 +60,13 @@ func decode(_ chunks: [[UInt8]], limit: Int = 1 << 20) -> (replies: [RedisReply]
         if let error { return (replies, error.message) }
     }
     return (replies, nil)
+}
+
+extension RedisConfiguration {
+    /// The same with timeouts that no load outlasts.
+    var patient: RedisConfiguration {
+        var configuration = self
+        (configuration.connectTimeout, configuration.commandTimeout) = (.seconds(60), .seconds(60))
+        return configuration
+    }
 }

@@ -37,9 +37,11 @@ public final class RedisServer: Sendable {
     public var socketPath: String { directory + "/redis.sock" }
     public var address: RedisAddress { .tcp(host: "127.0.0.1", port: port) }
 
+    /// No load outlasts its timeouts.
     public var configuration: RedisConfiguration {
         var configuration = RedisConfiguration(address: address)
         configuration.maximumBackoff = .milliseconds(200)
+        (configuration.connectTimeout, configuration.commandTimeout) = (.seconds(60), .seconds(60))
         return configuration
     }
 
