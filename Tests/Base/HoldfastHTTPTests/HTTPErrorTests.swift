@@ -2,6 +2,7 @@ import HoldfastHTTP
 import LocalHTTPServer
 import NIOCore
 import NIOPosix
+import TestWorld
 import Testing
 
 @Suite(.timeLimit(.minutes(1))) struct HTTPErrorTests {
@@ -101,8 +102,14 @@ import Testing
             try await responder.hang()
         } _: { server in
             try await withClient { client in
-                let request = HTTPRequest(.get, server.url, timeout: .seconds(2))
-                let error = await failure { try await client.send(request) }
+                // libcurl has its own clock. A timeout that ends before the request is sent was too short.
+                var timeout = Duration.milliseconds(100)
+                var error: HTTPError?
+                repeat {
+                    timeout *= 2
+                    let request = HTTPRequest(.get, server.url, timeout: timeout)
+                    error = await failure { try await client.send(request) }
+                } while error?.outcome == .notSent && timeout < .seconds(20)
                 #expect(error?.kind == .timeout(.total))
                 #expect(error?.outcome == .outcomeUnknown)
             }
@@ -110,15 +117,23 @@ import Testing
     }
 
     @Test func silenceInTheBodyIsAStall() async throws {
+        let (clock, answered) = (ManualClock(), Gate())
         try await LocalHTTPServer.run { _, responder in
             try await responder.head()
             try await responder.chunk("some")
+            answered.open()
             try await responder.hang()
         } _: { server in
             var configuration = HTTPConfiguration.local
             configuration.stallTimeout = .milliseconds(30)
-            try await withClient(configuration) { client in
-                let error = await failure { try await client.send(HTTPRequest(.get, server.url)) }
+            try await withClient(configuration, runtime: clock) { client in
+                let sending = Task { await failure { try await client.send(HTTPRequest(.get, server.url)) } }
+                try await answered.pass()
+                try await eventually {
+                    clock.advance(by: .milliseconds(30))
+                    return client.statistics.unfinished == 0
+                }
+                let error = await sending.value
                 #expect(error?.kind == .timeout(.stall))
                 #expect(error?.outcome == .outcomeUnknown)
             }

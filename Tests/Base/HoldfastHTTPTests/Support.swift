@@ -1,4 +1,5 @@
 import HoldfastHTTP
+import HoldfastRuntime
 import Synchronization
 import Testing
 
@@ -7,15 +8,17 @@ extension HTTPConfiguration {
     static var local: HTTPConfiguration {
         var configuration = HTTPConfiguration()
         configuration.usesProxyFromEnvironment = false
+        configuration.connectTimeout = .seconds(60)
         return configuration
     }
 }
 
 /// Runs `body` with a client, closes it, and proves that no libcurl handle is left.
 func withClient<Value: Sendable>(
-    _ configuration: HTTPConfiguration = .local, _ body: @Sendable (HTTPClient) async throws -> Value
+    _ configuration: HTTPConfiguration = .local, runtime: any Runtime = LiveRuntime(),
+    _ body: @Sendable (HTTPClient) async throws -> Value
 ) async throws -> Value {
-    let client = HTTPClient(configuration)
+    let client = HTTPClient(configuration, runtime: runtime)
     let result: Result<Value, any Error>
     do { result = .success(try await body(client)) } catch { result = .failure(error) }
     await client.close()

@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastProcess
 import HoldfastRuntime
+import TestWorld
 import Testing
 
 /// The holder of a lease is a process of its own here, for it is killed and stopped.
@@ -16,12 +17,12 @@ struct LeasedProcessTests {
 
     /// Runs a script under a lease, and `body` once it has told the numbers of so many processes.
     private func withHolder(
-        _ script: String, lease: Duration = .seconds(1000), tells count: Int,
+        _ script: String, lease: Duration = .seconds(1000), killAfter: Duration = .milliseconds(200), tells count: Int,
         _ body: (ChildProcess, [ProcessIdentity], inout PipeLines.Iterator) async throws -> Void
     ) async throws {
         let fixture = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
             .appending(path: "holdfast-fixture").path
-        var command = Command(fixture, ["lease", "\(lease.milliseconds)", script])
+        var command = Command(fixture, ["lease", "\(lease.milliseconds)", "\(killAfter.milliseconds)", script])
         command.output = .pipe
         // Away from the terminal of whoever runs the tests.
         command.grouping = .ownSession
@@ -60,31 +61,53 @@ struct LeasedProcessTests {
     }
 
     @Test func diesWithTheLeaseOfAHolderThatStandsStill() async throws {
-        try await withHolder(Self.everywhere, lease: .seconds(3), tells: 4) { holder, processes, lines in
-            holder.signal(.stop)
+        try await withHolder(Self.everywhere, tells: 4) { holder, processes, lines in
+            let identity = try #require(ProcessIdentity(pid: holder.pid))
+            holder.signal(Signal(rawValue: SIGUSR2))
+            try await eventually { identity.isStopped || !holder.isRunning }
             for process in processes { try await process.waitForEnd() }
             holder.signal(.resume)
             #expect(try await lines.next() == "ended: ended by SIGKILL")
         }
     }
 
-    @Test func isAskedFirstAndEndedThen() async throws {
+    @Test func diesWithALeaseThatIsNeverExtended() async throws {
+        try await withHolder("exec sleep 1000", lease: .milliseconds(200), tells: 0) { _, _, lines in
+            let ended = try await lines.next()
+            #expect(ended == "ended: ended by SIGKILL")
+        }
+    }
+
+    @Test func isAskedFirst() async throws {
         // One listens, one that has left the group does not.
         let script = """
             trap 'echo told; exit 5' TERM
             setsid sh -c 'trap "" TERM; echo $$; while :; do sleep 0.1; done' &
             while :; do sleep 0.1; done
             """
-        try await withHolder(script, tells: 1) { holder, processes, lines in
+        try await withHolder(script, killAfter: .seconds(1000), tells: 1) { holder, processes, lines in
             holder.signal(Signal(rawValue: SIGUSR1))
-            let (told, ended) = (try await lines.next(), try await lines.next())
+            let told = try await lines.next()
+            #expect(processes[0].signal(.kill), "it has time left")
+            let ended = try await lines.next()
             #expect(told == "told" && ended == "ended: exit status 5")
             #expect(!processes[0].isAlive)
         }
     }
 
+    @Test func whatDoesNotListenIsEndedThen() async throws {
+        let script = #"setsid sh -c 'trap "" TERM; echo $$; exec sleep 1000' & wait"#
+        try await withHolder(script, tells: 1) { holder, processes, lines in
+            holder.signal(Signal(rawValue: SIGUSR1))
+            let ended = try await lines.next()
+            #expect(ended == "ended: ended by SIGTERM")
+            #expect(!processes[0].isAlive)
+        }
+    }
+
     @Test func isEndedThoughItStandsStill() async throws {
-        try await withHolder("echo $$; kill -s STOP $$; exec sleep 1000", tells: 1) { holder, processes, lines in
+        let script = "echo $$; kill -s STOP $$; exec sleep 1000"
+        try await withHolder(script, killAfter: .seconds(1000), tells: 1) { holder, processes, lines in
             while !processes[0].isStopped { await Task.yield() }
             holder.signal(Signal(rawValue: SIGUSR1))
             let ended = try await lines.next()

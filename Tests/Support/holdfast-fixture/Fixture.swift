@@ -59,7 +59,7 @@ struct Fixture {
         default:
             print(
                 "usage: holdfast-fixture sleepers [--outlive] | cluster DIR | guarded [--unguarded] | "
-                    + "lease MILLISECONDS SCRIPT | collect-orphans | count-leaks N")
+                    + "lease LEASE-MS GRACE-MS SCRIPT | collect-orphans | count-leaks N")
             exit(2)
         }
     }
