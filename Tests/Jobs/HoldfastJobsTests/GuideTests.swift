@@ -39,7 +39,7 @@ import Testing
 
     @Test func theGuideIsTrue() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let url = cluster.storeURLs[0]
+            let url = cluster.storeURLs[0] + "?socket_connect_timeout=60&socket_timeout=60"
             var handlers = HandlerRegistry()
             handlers.register(Report.self)
             handlers.register("mail.send") { (call: Mail, context: JobContext) in call.to.count }

@@ -62,7 +62,7 @@ import Testing
         Broken(["LPOP rq:queue:q"], .place),
         Broken(["RPUSH rq:queue:q a"], .place),
         Broken(["ZADD rq:failed:q 1 a"], .place),
-        Broken(["HSET rq:job:a status finished", "EXPIRE rq:job:a 9"], .place),
+        Broken(["HSET rq:job:a status finished", "EXPIRE rq:job:a 90"], .place),
         Broken(["HSET rq:job:a origin p"], .place),
         Broken(running + ["ZADD rq:canceled:q 1 a"], .place),
     ])
@@ -85,9 +85,9 @@ import Testing
 
     @Test(arguments: [
         Broken(["ZADD rq:lease:q 1 a:1"], .execution),
-        Broken(["HSET rq:execution:a:1 id 1", "EXPIRE rq:execution:a:1 9"], .execution),
-        Broken(["ZADD rq:executions:a 1 1", "EXPIRE rq:executions:a 9"], .execution),
-        Broken(["SADD rq:worker:w:executions a:1", "EXPIRE rq:worker:w:executions 9"], .execution),
+        Broken(["HSET rq:execution:a:1 id 1", "EXPIRE rq:execution:a:1 90"], .execution),
+        Broken(["ZADD rq:executions:a 1 1", "EXPIRE rq:executions:a 90"], .execution),
+        Broken(["SADD rq:worker:w:executions a:1", "EXPIRE rq:worker:w:executions 90"], .execution),
         Broken(running + ["DEL rq:execution:a:1"], .execution),
         Broken(running + ["DEL rq:executions:a"], .execution, .execution),
         Broken(running + ["DEL rq:execution:a:1", "DEL rq:executions:a"], .execution),
@@ -97,15 +97,15 @@ import Testing
         Broken(running + worker + ["DEL rq:worker:w:executions"], .execution),
         Broken(running + ["PERSIST rq:execution:a:1"], .expiry),
         Broken(running + ["PERSIST rq:executions:a"], .expiry),
-        Broken(running + ["EXPIRE rq:job:a 9"], .expiry),
+        Broken(running + ["EXPIRE rq:job:a 90"], .expiry),
     ])
     func partsOfExecutionsThatDisagreeAreSeen(_ broken: Broken) async throws {
         #expect(try await rules(after: broken.commands) == broken.rules)
     }
 
     @Test(arguments: [
-        Broken(["EXPIRE rq:job:a 9"], .expiry),
-        Broken(["EXPIRE rq:queue:q 9"], .expiry),
+        Broken(["EXPIRE rq:job:a 90"], .expiry),
+        Broken(["EXPIRE rq:queue:q 90"], .expiry),
         Broken(finished + ["PERSIST rq:job:a"], .expiry),
         Broken(finished + ["HSET rq:job:a result_ttl -1"], .expiry),
         Broken(finished + ["PERSIST rq:results:a"], .expiry),

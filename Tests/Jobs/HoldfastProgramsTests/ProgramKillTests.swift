@@ -31,7 +31,7 @@ import Testing
 
     @Test func theJobFailsOrIsTriedAgainAndNothingElseHappens() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)
+            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient, scripts: JobScripts.all)
             let directory = cluster.directory
             let path = "\(directory)/program"
             try Self.script.replacing("DIRECTORY", with: directory)
@@ -41,7 +41,7 @@ import Testing
             ProgramHandlers().register(try ProgramHandler(path), for: "f", in: &handlers)
             handlers.register("plain") { (number: Int, _) in number }
             let queue = try Queue("q", client: client)
-            let worker = try Worker(queues: [queue.name], client: client, handlers: handlers)
+            let worker = try Worker(queues: [queue.name], client: client, handlers: handlers, configuration: .patient)
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await worker.run() }
                 let (again, once) = (try JobID("again"), try JobID("once"))

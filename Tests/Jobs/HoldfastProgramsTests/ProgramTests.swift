@@ -10,7 +10,7 @@ import Testing
 
 /// Jobs that are run by programs, on a real server, with real processes that misbehave.
 @Suite(.timeLimit(.minutes(1))) struct ProgramTests {
-    private struct Scene {
+    private struct Scene: Sendable {
         let client: RedisClient
         let queue: Queue
         let directory: String
@@ -45,7 +45,7 @@ import Testing
             } else {
                 CommandJob.registerRefusal(in: &handlers)
             }
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.burst = true
             configuration.maintenanceInterval = .milliseconds(100)
             configuration.name = "w"
@@ -55,9 +55,10 @@ import Testing
         }
     }
 
-    private func withScene(_ body: (Scene) async throws -> Void) async throws {
+    private func withScene(runtime: any Runtime = LiveRuntime(), _ body: (Scene) async throws -> Void) async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)
+            let client = RedisClient(
+                try RedisConfiguration(url: cluster.storeURLs[0]).patient, scripts: JobScripts.all, runtime: runtime)
             do {
                 try await body(
                     Scene(client: client, queue: try Queue("q", client: client), directory: cluster.directory))
@@ -191,15 +192,22 @@ import Testing
     }
 
     @Test func theTimeLimitEndsTheWholeGroup() async throws {
-        try await withScene { scene in
+        let clock = ManualClock(isRunning: true)
+        try await withScene(runtime: clock) { scene in
             let stubborn = try scene.script(
                 "stubborn",
                 "trap '' TERM; echo $$ > \(scene.directory)/pids; sleep 1000 & echo $! >> "
                     + "\(scene.directory)/pids; while :; do wait; done")
-            let result = try await scene.run(stubborn, options: .init(timeout: .seconds(1)))
-            #expect(result.failure?.contains("took longer than 1.0 s") == true, "\(result)")
-            let pids = try String(contentsOfFile: "\(scene.directory)/pids", encoding: .utf8)
-                .split(separator: "\n").compactMap { Int32($0) }
+            async let running = scene.run(stubborn, options: .init(timeout: .seconds(50)))
+            var pids: [Int32] = []
+            try await eventually {
+                let text = try? String(contentsOfFile: "\(scene.directory)/pids", encoding: .utf8)
+                pids = (text ?? "").split(separator: "\n").compactMap { Int32($0) }
+                return pids.count >= 2
+            }
+            clock.advance(by: .seconds(50))
+            let result = try await running
+            #expect(result.failure?.contains("took longer than 50.0 s") == true, "\(result)")
             #expect(pids.count == 2)
             for pid in pids { try await ProcessIdentity(pid: pid)?.waitForEnd() }
         }

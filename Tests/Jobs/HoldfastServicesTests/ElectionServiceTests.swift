@@ -10,12 +10,18 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct ElectionServiceTests {
     @Test func aShutdownGivesEveryLeadershipBack() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 1) { cluster in
-            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            configuration.nodeTimeout = .seconds(30)
+            for index in configuration.nodes.indices {
+                configuration.nodes[index].connectTimeout = .seconds(60)
+                configuration.nodes[index].commandTimeout = .seconds(60)
+            }
             _ = try await LockCluster.initialize(configuration)
             let (outside, locks) = (
                 try await LockCluster.connect(configuration), try await LockCluster.connect(configuration)
             )
-            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)
+            let url = cluster.storeURLs[0] + "?socket_connect_timeout=60&socket_timeout=60"
+            let client = RedisClient(try RedisConfiguration(url: url), scripts: JobScripts.all)
             let (cronLeads, cronLeader) = AsyncStream.makeStream(of: Void.self)
             let scheduler = CronScheduler(client: client, locks: locks) { event in
                 if event == .working { cronLeader.finish() }

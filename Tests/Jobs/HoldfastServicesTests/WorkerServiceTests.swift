@@ -50,7 +50,7 @@ import Testing
             }
             var configuration = WorkerConfiguration()
             configuration.concurrency = 1
-            configuration.grace = grace
+            (configuration.lease, configuration.grace) = (.seconds(120), grace)
             let worker = try Worker(
                 queues: [queue.name], client: client, handlers: handlers, configuration: configuration)
             let services: [any Service] = [RedisClientService(client), WorkerService(worker)]

@@ -84,8 +84,8 @@ import Testing
 
     @Test func anElectedSchedulerWorksAndTheOtherTakesOver() async throws {
         try await withTemporaryCluster(nodes: 1, stores: 1) { cluster in
-            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)
-            let nodes = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient, scripts: JobScripts.all)
+            let nodes = try LockClusterConfiguration(urls: cluster.nodeURLs).patient
             _ = try await LockCluster.initialize(nodes)
             let locks = try await LockCluster.connect(nodes)
             let queue = try Queue("q", client: client)
@@ -99,6 +99,10 @@ import Testing
             @Sendable func wait(for count: Int) async throws {
                 try await eventually { try await queue.counts().queued >= count }
             }
+            @Sendable func waitForTheSecond() async throws {
+                try await eventually { working.withLock { $0 } >= 2 }
+                try await wait(for: try await queue.counts().queued + 2)
+            }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 let first = scheduler(), second = scheduler()
                 group.addTask {
@@ -106,7 +110,7 @@ import Testing
                 }
                 try await wait(for: 1)
                 group.addTask {
-                    try await withSchedulers([second]) { try await wait(for: 3) }
+                    try await withSchedulers([second]) { try await waitForTheSecond() }
                 }
                 try await group.waitForAll()
             }
@@ -162,7 +166,7 @@ import Testing
 
     @Test func missedTicksAreMadeUpForByOneJob() async throws {
         try await withRedis { redis in
-            let entry = try entry("report", "0 * * * *")
+            let entry = try entry("report", "0 1 1 1 *")
             let events = Mutex<[CronEvent]>([])
             try await CronTable(client: redis.client).define(entry)
             try await makeDue(redis, 3600)
@@ -254,7 +258,7 @@ import Testing
     /// An entry's job may have a limit like any other.
     @Test func aTickObeysALimit() async throws {
         try await withRedis { redis in
-            let entry = try entry("report", "@every 1h", [.limit("api", concurrency: 1)])
+            let entry = try entry("report", "0 1,2 1 1 *", [.limit("api", concurrency: 1)])
             try await CronTable(client: redis.client).define(entry)
             for second in [3600, 7200] {
                 try await makeDue(redis, second)

@@ -87,7 +87,7 @@ import Testing
             producer.cancel()
             _ = await producer.result
             try await redis.server.restart()
-            try await redis.client.ready(within: .seconds(20))
+            try await redis.client.ready()
             // With the queue and the set of queues.
             let all = "\(Queue.maximumBatch + 2)"
             let found = try await redis.text("DBSIZE")

@@ -11,7 +11,7 @@ import Testing
     private func worker(
         _ redis: Fixture, concurrency: Int = 8, handlers: HandlerRegistry
     ) throws -> Worker {
-        var configuration = WorkerConfiguration()
+        var configuration = WorkerConfiguration.patient
         configuration.concurrency = concurrency
         configuration.maintenanceInterval = .milliseconds(50)
         return try Worker(
@@ -49,6 +49,7 @@ import Testing
         var handlers = HandlerRegistry()
         handlers.register("f") { (_: Int, context) in
             peak.max(running.add(1, ordering: .sequentiallyConsistent).newValue, ordering: .sequentiallyConsistent)
+            try await eventually { peak.load(ordering: .sequentiallyConsistent) > 1 }
             try await context.runtime.sleep(for: .milliseconds(2))
             running.subtract(1, ordering: .sequentiallyConsistent)
             if context.attempt == 1 { throw PermanentFailure("no") }

@@ -1,4 +1,6 @@
 import HoldfastRedis
+import RedisFixture
+import TestWorld
 import Testing
 
 @testable import HoldfastJobs
@@ -42,7 +44,8 @@ import Testing
     }
 
     @Test func aBatchIsAllOrNothing() async throws {
-        try await withRedis { redis in
+        // No timer adds a command.
+        try await withRedis(runtime: ManualClock()) { redis in
             let queue = try redis.queue("q")
             let id = try JobID("live")
             try await queue.enqueue("f", options: .init(id: id))
@@ -144,9 +147,15 @@ import Testing
     }
 
     @Test func aServerThatIsGoneIsOneSentence() async throws {
-        let client = RedisClient(try RedisConfiguration(url: "redis://127.0.0.1:1"), scripts: JobScripts.all)
+        let url = "redis://127.0.0.1:\(try freePort())?socket_connect_timeout=0.2"
+        let client = RedisClient(try RedisConfiguration(url: url), scripts: JobScripts.all)
         let queue = try Queue("q", client: client)
-        await #expect { try await queue.enqueue("f") } throws: { ($0 as? JobsError)?.redis?.code == .unreachable }
+        // On a busy machine the time to connect may end before the refusal is there.
+        var error: JobsError?
+        repeat {
+            error = await #expect(throws: JobsError.self) { try await queue.enqueue("f") }
+        } while error?.redis?.code == .timedOut && !Task.isCancelled
+        #expect(error?.redis?.code == .unreachable)
         await client.close()
     }
 

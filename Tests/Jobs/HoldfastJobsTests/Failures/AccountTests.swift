@@ -14,8 +14,15 @@ import Testing
 @Suite(.serialized, .timeLimit(.minutes(3))) struct AccountTests {
     struct Broken: Error {}
 
-    private static func handlers() -> HandlerRegistry {
+    /// The numbers of the jobs of `held` that may end.
+    private let released = Log<Int>()
+
+    private func handlers() -> HandlerRegistry {
         var handlers = HandlerRegistry()
+        handlers.register("held") { [released] (number: Int, _) in
+            await released.wait(for: number)
+            try Task.checkCancellation()
+        }
         // Some listen to their cancellation, some do not; some are longer than the lease, some are none.
         handlers.register("listens") { (milliseconds: Int, context) in
             try await context.runtime.sleep(for: .milliseconds(Int64(milliseconds)))
@@ -28,16 +35,16 @@ import Testing
         return handlers
     }
 
-    private func worker(_ redis: Fixture, _ log: EventLog) throws -> Worker {
+    private func worker(_ redis: Fixture, _ log: EventLog, lease: Duration = .milliseconds(600)) throws -> Worker {
         var configuration = WorkerConfiguration()
         configuration.concurrency = 6
-        configuration.lease = .milliseconds(600)
+        configuration.lease = lease
         configuration.maintenanceInterval = .milliseconds(100)
         configuration.crashLimit = 100
         configuration.grace = .zero
         configuration.unwinding = .milliseconds(50)
         return try Worker(
-            queues: [QueueName("q")], client: redis.client, handlers: Self.handlers(), configuration: configuration,
+            queues: [QueueName("q")], client: redis.client, handlers: handlers(), configuration: configuration,
             observe: log.add)
     }
 
@@ -61,32 +68,42 @@ import Testing
             let worker = try worker(redis, log)
             try await withWorker(worker) {
                 for round in 0..<8 {
-                    try await queue.enqueueSurely(try jobs(round))
                     let taken = worker.counters.taken
+                    try await queue.enqueueSurely(try jobs(round))
                     await log.wait(for: { if case .taken = $0 { true } else { false } }, count: taken + 10)
                     // Down for less than a lease, or until leases have run out here: of one at least that runs, or
                     // waits to, longer than that.
                     let lost = worker.counters.leasesLost
                     if round.isMultiple(of: 2) {
                         let long = try JobID("long-\(round)")
-                        try await queue.enqueueSurely([try NewJob("listens", 3000, options: JobOptions(id: long))])
+                        try await queue.enqueueSurely([try NewJob("held", round, options: JobOptions(id: long))])
                         await log.wait(for: { if case .taken(let info) = $0 { info.jobID == long } else { false } })
                     }
                     Glibc.kill(try #require(redis.server.pid), SIGKILL)
                     if round.isMultiple(of: 2) {
                         await log.wait(for: { if case .leaseLost = $0 { true } else { false } }, count: lost + 1)
                     }
+                    released.add(round)
                     try await redis.server.restart()
                 }
+                await log.wait(for: { if case .failed = $0 { true } else { false } })
                 // What runs is given back, what is over is not.
                 worker.shutdown(atOnce: true)
+            }
+            // Any short lease may just have ended, so only a long one is sure to be given back.
+            let (last, id) = (try self.worker(redis, log, lease: .seconds(120)), try JobID("last"))
+            try await queue.enqueueSurely([try NewJob("held", -1, options: [.id(id), .front])])
+            try await withWorker(last) {
+                await log.wait(for: { if case .taken(let info) = $0 { info.jobID == id } else { false } })
+                last.shutdown(atOnce: true)
             }
             let account = Account(log.all)
             #expect(account.taken.count > 80)
             #expect(account.wrong.isEmpty, "\(account.wrong)")
             // The rare ends have been seen, so that the test says something of them.
             let counters = worker.counters
-            #expect(counters.leasesLost > 0 && counters.returned > 0 && counters.failed > 0, "\(counters)")
+            #expect(counters.leasesLost > 0 && counters.failed > 0, "\(counters)")
+            #expect(last.counters.returned > 0)
             try await redis.client.send(RedisCommand("FLUSHALL"))
         }
     }

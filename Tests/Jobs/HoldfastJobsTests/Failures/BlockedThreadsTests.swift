@@ -12,13 +12,10 @@ import Testing
 /// Handlers that block all threads of their process: nothing else runs there, so that its leases are not renewed. It
 /// is as good as frozen, and is dealt with like that.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct BlockedThreadsTests {
-    private static let lease: Duration = .milliseconds(1500)
-
     private func survivor(_ redis: Fixture) throws -> Worker {
         var handlers = HandlerRegistry()
         Effects(on: redis.client).register(in: &handlers)
-        var configuration = WorkerConfiguration()
-        configuration.lease = Self.lease
+        var configuration = WorkerConfiguration.patient
         configuration.maintenanceInterval = .milliseconds(200)
         return try Worker(
             queues: [QueueName("q")], client: redis.client, handlers: handlers, configuration: configuration)
@@ -33,12 +30,20 @@ import Testing
             let blocking = try await queue.enqueue((0..<count).map { _ in try NewJob(Effects.blocking, gate) })
             let others = try await queue.enqueue((0..<20).map { try NewJob(Effects.function, $0) })
             let blocked = try await WorkerProcess.start(
-                "blocked", on: redis.server.url, lease: Self.lease, concurrency: count)
+                "blocked", on: redis.server.url + "?socket_connect_timeout=60&socket_timeout=60",
+                lease: .seconds(600), concurrency: count)
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await blocked.follow() }
                 await blocked.log.wait { reports in reports.filter { $0.what == .taken }.count >= count }
+                let leases = try await redis.client.send(RedisCommand("ZRANGE", "rq:lease:q", 0, -1)).array ?? []
+                let ended: [RedisArgument] = leases.compactMap(\.text).flatMap { [1, RedisArgument($0)] }
                 let survivor = try survivor(redis)
                 try await withWorker(survivor) {
+                    // Its leases end. A renewal may have been on its way when the threads were blocked.
+                    try await eventually {
+                        try await redis.client.send(RedisCommand("ZADD", arguments: ["rq:lease:q", "XX"] + ended))
+                        return survivor.counters.recovered >= count
+                    }
                     for id in blocking + others { _ = try await queue.wait(for: id, patience: .seconds(60)) }
                 }
                 #expect(survivor.counters.recovered >= count && survivor.counters.finished == count + others.count)

@@ -2,6 +2,7 @@ import HoldfastRedis
 import HoldfastRuntime
 import JobFaults
 import RedisFixture
+import Synchronization
 import TestWorld
 import Testing
 
@@ -20,9 +21,9 @@ import Testing
         var handlers = HandlerRegistry()
         Effects(on: client).register(in: &handlers)
         handlers.register("gated") { (_: NoArguments, _) in try await gate.pass() }
-        var configuration = WorkerConfiguration()
+        var configuration = WorkerConfiguration.patient
         // Long, so that the step's victims do not hear of it by a renewal.
-        configuration.lease = .seconds(60)
+        configuration.lease = .seconds(600)
         configuration.maintenanceInterval = .milliseconds(100)
         configuration.concurrency = 8
         return try Worker(
@@ -32,15 +33,20 @@ import Testing
 
     @Test(arguments: [3600, -3600] as [Int64]) func aStepLosesAndDoublesNothing(_ seconds: Int64) async throws {
         try await withSteppedServer { server, clock in
-            let client = RedisClient(server.configuration, scripts: JobScripts.all)
+            let runtime = ManualClock()
+            let client = RedisClient(server.configuration, scripts: JobScripts.all, runtime: runtime)
             let queue = try Queue("q", client: client)
             let (gate, log) = (Gate(), EventLog())
             let day = JobOptions(resultTTL: .span(.seconds(86_400)))
-            var ids = try await queue.enqueue((0..<3).map { _ in try NewJob("gated", options: day) })
-            ids += try await queue.enqueue((0..<20).map { try NewJob(Effects.function, $0, options: day) })
-            let first = ids
+            let gated = try await queue.enqueue((0..<3).map { _ in try NewJob("gated", options: day) })
             let worker = try worker(client, gate, log)
             let all = try await withWorker(worker) {
+                await log.wait(for: { if case .taken = $0 { true } else { false } }, count: 3)
+                // The first renewal comes early, however long the lease is.
+                runtime.resumeAtFirstRenewal()
+                try await eventually { worker.state.withLock { $0.machine.running.allSatisfy(\.lease.isRenewed) } }
+                let quick = try await queue.enqueue((0..<20).map { try NewJob(Effects.function, $0, options: day) })
+                let first = gated + quick
                 await log.wait(for: { if case .taken = $0 { true } else { false } }, count: 8)
                 func time() async throws -> Int64 {
                     try await client.send(RedisCommand("TIME")).array?.first?.integer ?? 0

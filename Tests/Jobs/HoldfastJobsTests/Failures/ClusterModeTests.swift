@@ -23,7 +23,7 @@ import Testing
             #expect(refusal?.description.contains("Redis Cluster") == true)
             await client.close()
             guard right == "+info" else { return }
-            let nodes = LockClusterConfiguration(nodes: [server.configuration])
+            let nodes = LockClusterConfiguration(nodes: [server.configuration]).patient
             let locks = await #expect(throws: LockError.self) { try await LockCluster.initialize(nodes) }
             #expect(locks?.description.contains("Redis Cluster") == true)
         }

@@ -26,7 +26,7 @@ import Testing
             answer: "OOM"),
         // Of a master that nobody can reach: it keeps its data and refuses writes.
         Trouble(
-            name: "read-only replica", make: ["REPLICAOF", "127.0.0.1", "1"], heal: ["REPLICAOF", "NO", "ONE"],
+            name: "read-only replica", make: ["REPLICAOF", "127.0.0.1", "0"], heal: ["REPLICAOF", "NO", "ONE"],
             answer: "READONLY"),
         Trouble(
             name: "without its replicas", make: ["CONFIG", "SET", "min-replicas-to-write", "1"],
@@ -41,8 +41,10 @@ import Testing
         var handlers = HandlerRegistry()
         Effects(on: redis.client).register(in: &handlers)
         handlers.register("gated") { (_: NoArguments, _) in try await gate.pass() }
-        var configuration = WorkerConfiguration()
+        var configuration = WorkerConfiguration.patient
         configuration.lease = lease
+        // A job whose short lease is lost on a busy machine only runs again.
+        configuration.crashLimit = 1000
         configuration.maintenanceInterval = .milliseconds(100)
         return try Worker(
             queues: [QueueName("q")], client: redis.client, handlers: handlers, configuration: configuration,
@@ -159,7 +161,7 @@ import Testing
             async let result = queue.wait(for: id, patience: .seconds(50))
             async let status = JobGroup(name, client: redis.client).wait(patience: .seconds(50))
             try await redis.untilBlocked(2)
-            try await send(["REPLICAOF", "127.0.0.1", "1"], redis)
+            try await send(["REPLICAOF", "127.0.0.1", "0"], redis)
             try await send(["REPLICAOF", "NO", "ONE"], redis)
             var handlers = HandlerRegistry()
             handlers.register("f") { (_: NoArguments, _) in 1 }

@@ -1,6 +1,7 @@
 import HoldfastRedis
 import HoldfastRuntime
 import HoldfastValues
+import Synchronization
 import TestWorld
 import Testing
 
@@ -184,22 +185,35 @@ import Testing
         let gate = Gate()
         var handlers = HandlerRegistry()
         handlers.register("gated") { (_: NoArguments, _) in try await gate.pass() }
-        var configuration = WorkerConfiguration()
-        configuration.lease = .seconds(1)
+        var configuration = WorkerConfiguration.patient
+        configuration.lease = .seconds(120)
+        // No take waits at the server while the clock jumps.
+        configuration.burst = true
         configuration.maintenanceInterval = .milliseconds(50)
         let (setup, registry, log) = (configuration, handlers, EventLog())
-        try await withRedis { redis in
+        let clock = ManualClock(isRunning: true)
+        try await withRedis(runtime: clock) { redis in
             let queue = try redis.queue("q")
             let worker = try Worker(
                 queues: [queue.name], client: redis.client, handlers: registry, configuration: setup,
                 observe: log.add)
+            let ids = try await queue.enqueue((0..<2).map { _ in try NewJob("gated", options: .init(timeout: nil)) })
             try await withWorker(worker) {
-                let ids = try await queue.enqueue([NewJob("gated"), NewJob("gated")])
                 await log.wait(for: { if case .taken = $0 { true } else { false } }, count: 2)
                 try await overwrite("rq:job:\(ids[0])", redis)
+                let broken = try #require(worker.running.first { $0.jobID == ids[0] })
+                let sound = try #require(worker.state.withLock { $0.machine.running.first { $0.job == ids[1] } })
+                // Both are due for a renewal, and then the lease that has got none ends.
+                let renewed = clock.now.advanced(by: .seconds(60) + setup.lease)
+                clock.advance(by: .seconds(60))
+                try await eventually { sound.lease.deadline >= renewed }
+                clock.advance(by: .seconds(60))
+                let member = RedisArgument("\(ids[0]):\(broken.executionID)")
                 await log.wait(for: { if case .leaseLost(let info) = $0 { info.jobID == ids[0] } else { false } })
                 let lost = Set(log.all.compactMap { if case .leaseLost(let info) = $0 { info.jobID } else { nil } })
                 #expect(lost == [ids[0]])
+                _ = try await redis.text("ZADD", "rq:lease:q", "XX", 1, member)
+                try await eventually { try await redis.text("ZSCORE", "rq:lease:q", member) == nil }
                 // Another worker's jobs are repaired meanwhile.
                 let other = try await queue.enqueue("gated")
                 await log.wait(for: { if case .taken = $0 { true } else { false } }, count: 3)

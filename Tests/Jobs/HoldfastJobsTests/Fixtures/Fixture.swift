@@ -43,7 +43,8 @@ struct Fixture: Sendable {
     func withClient<Value>(
         over transport: any ByteTransport = NIOTransport(), _ body: (RedisClient) async throws -> Value
     ) async throws -> Value {
-        let other = RedisClient(try RedisConfiguration(url: server.url), scripts: JobScripts.all, transport: transport)
+        let other = RedisClient(
+            try RedisConfiguration(url: server.url).patient, scripts: JobScripts.all, transport: transport)
         let result: Swift.Result<Value, any Error>
         do { result = .success(try await body(other)) } catch { result = .failure(error) }
         await other.close()
@@ -124,12 +125,15 @@ struct Fixture: Sendable {
 }
 
 /// Runs a test on its own server, then checks the invariants of everything the test left behind.
+/// - Parameter runtime: The clock of the client, and so of its workers.
 func withRedis(
-    leaving exceptions: Set<Invariants.Rule> = [], _ body: (Fixture) async throws -> Void
+    leaving exceptions: Set<Invariants.Rule> = [], runtime: any Runtime = LiveRuntime(),
+    _ body: (Fixture) async throws -> Void
 ) async throws {
     try await withTemporaryCluster(nodes: 0, stores: 1, storeFsync: .always) { cluster in
         let server = cluster.stores[0]
-        let client = RedisClient(try RedisConfiguration(url: server.url), scripts: JobScripts.all)
+        let client = RedisClient(
+            try RedisConfiguration(url: server.url).patient, scripts: JobScripts.all, runtime: runtime)
         do {
             try await client.ready()
             try await body(Fixture(server: server, directory: URL(filePath: cluster.directory), client: client))
@@ -168,7 +172,7 @@ extension Fixture {
     func burst(
         _ handlers: HandlerRegistry, queues: String..., change: (inout WorkerConfiguration) -> Void = { _ in }
     ) async throws {
-        var configuration = WorkerConfiguration()
+        var configuration = WorkerConfiguration.patient
         configuration.burst = true
         configuration.maintenanceInterval = .milliseconds(50)
         change(&configuration)
@@ -187,5 +191,13 @@ extension Queue {
             }
             return true
         }
+    }
+}
+
+extension ManualClock {
+    /// Lets a paused clock go on from the time at which a worker first renews the jobs that it has.
+    func resumeAtFirstRenewal() {
+        advance(by: max(WorkerStateMachine.firstRenewalAge, .seconds(1)))
+        resume()
     }
 }

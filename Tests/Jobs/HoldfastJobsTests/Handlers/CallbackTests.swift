@@ -82,7 +82,8 @@ import Testing
         try await withRedis { redis in
             let queue = try redis.queue("q")
             let id = try await queue.enqueue("job", options: [.onSuccess("told")])
-            try await redis.burst(registry)
+            // No maintenance brings the retry back.
+            try await redis.burst(registry) { $0.maintenanceInterval = .seconds(60) }
             #expect(runs.withLock { $0.job } == 1)
             #expect(runs.withLock { $0.callback } >= 1)
             #expect(try await queue.fetch(id)?.status == .finished)

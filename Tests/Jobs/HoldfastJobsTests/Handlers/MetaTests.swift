@@ -96,18 +96,20 @@ import Testing
 
     @Test func locksOfTheWorkerAreAtHand() async throws {
         try await withTemporaryCluster(nodes: 1, stores: 1) { cluster in
-            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]), scripts: JobScripts.all)
-            let nodes = try LockClusterConfiguration(urls: cluster.nodeURLs)
+            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient, scripts: JobScripts.all)
+            let nodes = try LockClusterConfiguration(urls: cluster.nodeURLs).patient
             _ = try await LockCluster.initialize(nodes)
             let locks = try await LockCluster.connect(nodes)
             let tokens = Mutex<[FencingToken]>([])
             var handlers = HandlerRegistry(locks: locks)
             handlers.register("guarded") { (_: NoArguments, context) in
-                try await context.withLock("account-7") { lease in tokens.withLock { $0.append(lease.token) } }
+                try await context.withLock("account-7", ttl: .seconds(60), wait: .upTo(.seconds(60))) { lease in
+                    tokens.withLock { $0.append(lease.token) }
+                }
             }
             let queue = try Queue("q", client: client)
             try await queue.enqueue([NewJob("guarded"), NewJob("guarded")])
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.burst = true
             try await Worker(
                 queues: [queue.name], client: client, handlers: handlers, configuration: configuration

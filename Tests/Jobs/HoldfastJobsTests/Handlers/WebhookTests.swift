@@ -61,9 +61,10 @@ import Testing
             try await withRedis { redis in
                 let queue = try redis.queue("q")
                 let hooks: [JobOption] = [
-                    .webhook(Webhook(server.url + "/done", on: .finished, headers: ["x-mine": "1"])),
-                    .webhook(Webhook(server.url + "/bad", on: .failed)),
-                    .webhook(Webhook(server.url + "/get", on: .failed, method: .get)),
+                    .webhook(
+                        Webhook(server.url + "/done", on: .finished, headers: ["x-mine": "1"], timeout: .seconds(60))),
+                    .webhook(Webhook(server.url + "/bad", on: .failed, timeout: .seconds(60))),
+                    .webhook(Webhook(server.url + "/get", on: .failed, method: .get, timeout: .seconds(60))),
                 ]
                 let fine = try await queue.enqueue("fine", options: JobOptions().adding(hooks))
                 let broken = try await queue.enqueue("broken", options: JobOptions().adding(hooks))
@@ -97,8 +98,10 @@ import Testing
             let (handlers, http) = registry()
             try await withRedis { redis in
                 let deliveries = try redis.queue("holdfast.webhooks")
-                try await redis.queue("q").enqueue("fine", options: [.webhook(Webhook(server.url, on: .finished))])
-                try await redis.burst(handlers)
+                try await redis.queue("q").enqueue(
+                    "fine", options: [.webhook(Webhook(server.url, on: .finished, timeout: .seconds(60)))])
+                // No maintenance brings the retry back.
+                try await redis.burst(handlers) { $0.maintenanceInterval = .seconds(60) }
                 let waiting = try #require(try await deliveries.scheduled().first)
                 #expect(try await deliveries.fetch(waiting.id)?.retriesLeft == 8)
                 try await redis.client.send(
@@ -120,7 +123,8 @@ import Testing
         } _: { server in
             let (handlers, http) = registry()
             try await withRedis { redis in
-                try await redis.queue("q").enqueue("fine", options: [.webhook(Webhook(server.url, on: .finished))])
+                try await redis.queue("q").enqueue(
+                    "fine", options: [.webhook(Webhook(server.url, on: .finished, timeout: .seconds(60)))])
                 try await redis.burst(handlers)
                 #expect(try await redis.queue("holdfast.webhooks").counts().failed == 1)
             }
@@ -135,7 +139,8 @@ import Testing
             let (handlers, http) = registry()
             try await withRedis { redis in
                 let deliveries = try redis.queue("holdfast.webhooks")
-                try await redis.queue("q").enqueue("fine", options: [.webhook(Webhook(server.url, on: .finished))])
+                try await redis.queue("q").enqueue(
+                    "fine", options: [.webhook(Webhook(server.url, on: .finished, timeout: .seconds(60)))])
                 try await redis.burst(handlers)
                 let waiting = try #require(try await deliveries.scheduled().first)
                 let record = try #require(try await deliveries.fetch(waiting.id))
@@ -154,8 +159,10 @@ import Testing
         } _: { server in
             let (handlers, http) = registry(internalAddresses: false)
             try await withRedis { redis in
-                try await redis.queue("q").enqueue("fine", options: [.webhook(Webhook(server.url, on: .finished))])
-                try await redis.burst(handlers)
+                try await redis.queue("q").enqueue(
+                    "fine", options: [.webhook(Webhook(server.url, on: .finished, timeout: .seconds(60)))])
+                // No maintenance brings the retry back.
+                try await redis.burst(handlers) { $0.maintenanceInterval = .seconds(60) }
                 let deliveries = try redis.queue("holdfast.webhooks")
                 #expect(try await deliveries.counts().scheduled == 1 && requests.withLock { $0 } == 0)
             }

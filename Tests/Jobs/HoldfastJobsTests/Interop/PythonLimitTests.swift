@@ -3,6 +3,7 @@ import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
+import TestWorld
 import Testing
 
 @testable import HoldfastJobs
@@ -15,6 +16,7 @@ import Testing
         var handlers = HandlerRegistry()
         handlers.register("mytasks.add") { (numbers: [Int], context) in
             peak.max(running.add(1, ordering: .sequentiallyConsistent).newValue, ordering: .sequentiallyConsistent)
+            try await eventually { peak.load(ordering: .sequentiallyConsistent) > 1 }
             try await context.runtime.sleep(for: .milliseconds(20))
             running.subtract(1, ordering: .sequentiallyConsistent)
             return numbers.reduce(0, +)
@@ -33,7 +35,7 @@ import Testing
                 """)
             #expect(
                 states.contains("['queued', 'queued', 'rate_limited', 'rate_limited', 'rate_limited', 'rate_limited']"))
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.concurrency = 6
             let worker = try Worker(
                 queues: [queue.name], client: redis.client, handlers: registry, configuration: configuration)

@@ -9,7 +9,7 @@ import Testing
 /// Both directions against Python's real rq.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct PythonTests {
     private func worker(_ redis: Fixture, _ handlers: HandlerRegistry) throws -> Worker {
-        var configuration = WorkerConfiguration()
+        var configuration = WorkerConfiguration.patient
         configuration.burst = true
         configuration.maintenanceInterval = .milliseconds(100)
         return try Worker(
@@ -103,7 +103,7 @@ import Testing
         try await withRedis { redis in
             let queue = try redis.queue("q")
             let ids = try await queue.enqueue([try NewJob("wait"), try NewJob("wait"), try NewJob("wait")])
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.name = "our-worker"
             configuration.concurrency = 2
             let log = EventLog()

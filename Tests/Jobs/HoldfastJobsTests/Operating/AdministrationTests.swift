@@ -173,7 +173,7 @@ import Testing
             var handlers = HandlerRegistry()
             handlers.register("f") { (_: NoArguments, _) in throw PermanentFailure("kaputt") }
             func runAll() async throws {
-                var configuration = WorkerConfiguration()
+                var configuration = WorkerConfiguration.patient
                 configuration.burst = true
                 configuration.concurrency = 50
                 try await Worker(
@@ -211,7 +211,7 @@ import Testing
             var handlers = HandlerRegistry()
             handlers.register("f") { (_: NoArguments, _) in throw PermanentFailure("kaputt") }
             try await redis.burst(handlers, queues: "q")
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             (configuration.concurrency, configuration.maximumJobs) = (100, 1000)
             let worker = try Worker(
                 queues: [queue.name], client: redis.client, handlers: handlers, configuration: configuration)

@@ -17,7 +17,7 @@ import Testing
         let worker: Worker
 
         init(_ redis: Fixture, _ change: (inout WorkerConfiguration) -> Void = { _ in }) throws {
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.name = "w"
             configuration.maintenanceInterval = .milliseconds(100)
             change(&configuration)
@@ -79,12 +79,13 @@ import Testing
     /// - Returns: What has happened at the worker.
     @discardableResult
     private func withRunningJob(
-        _ function: String = "wait", retries: Int = 3, lease: Duration = .seconds(15),
+        _ function: String = "wait", retries: Int = 3,
         _ body: @escaping @Sendable (Fixture, Scene, JobID) async throws -> Void
     ) async throws -> Scene {
         var ended: Scene?
-        try await withRedis { redis in
-            let scene = try Scene(redis) { $0.lease = lease }
+        // The clock stands, because a renewal could find a stop before its message arrives.
+        try await withRedis(runtime: ManualClock()) { redis in
+            let scene = try Scene(redis)
             let id = try await redis.queue("q").enqueue(function, options: .init(retry: .init(maximum: retries)))
             try await withWorker(scene.worker) {
                 await scene.taken()
@@ -147,8 +148,9 @@ import Testing
 
     /// The message may be lost: the record counts, and the next renewal tells the worker.
     @Test func aWorkerThatMissesTheMessageLosesItsLease() async throws {
-        try await withRedis { redis in
-            let scene = try Scene(redis) { $0.lease = .milliseconds(900) }
+        let clock = ManualClock()
+        try await withRedis(runtime: clock) { redis in
+            let scene = try Scene(redis)
             let queue = try redis.queue("q")
             try await withWorker(scene.worker) {
                 let id = try await queue.enqueue("wait", options: .init(retry: .init(maximum: 3)))
@@ -156,6 +158,7 @@ import Testing
                 let reason = RedisArgument(JobResult.encode(failure: JobAdministration.stopReason))
                 try await redis.client.run(
                     JobScripts.stop, keys: [], arguments: ["rq", RedisArgument(id.text), "", 0, reason])
+                clock.resumeAtFirstRenewal()
                 await scene.log.wait(for: { if case .leaseLost = $0 { true } else { false } })
                 try await expectStopped(id, redis)
             }
@@ -179,7 +182,7 @@ import Testing
 
     /// The message of a stop may come when the job was requeued and runs again, at the very same worker.
     @Test func aLateStopMessageDoesNotStopTheNextExecution() async throws {
-        try await withRedis { redis in
+        try await withRedis(runtime: ManualClock()) { redis in
             let administration = JobAdministration(redis.client)
             let queue = try redis.queue("q")
             let id = try await queue.enqueue("wait")
@@ -212,7 +215,7 @@ import Testing
     /// A stop that finds nothing to stop tells no stop: the execution was ended otherwise.
     @Test func aStopOfAnExecutionThatIsRegisteredNoMoreIsALostLease() async throws {
         // Its renewal would come too late.
-        let scene = try await withRunningJob(lease: .seconds(3600)) { redis, scene, id in
+        let scene = try await withRunningJob { redis, scene, id in
             try await JobAdministration(redis.client).delete(id, evenIfRunning: true)
             // Its worker is told, by a stop of the execution.
             await scene.log.wait(for: { if case .leaseLost = $0 { true } else { false } })

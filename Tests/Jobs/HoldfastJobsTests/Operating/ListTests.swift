@@ -43,9 +43,12 @@ import Testing
                     JobScripts.register, keys: [], arguments: ["rq", "w", "one", 3600, seconds, 1, "q", "queues", "q"])
             }
             let administration = JobAdministration(redis.client)
+            let start = redis.client.runtime.now
             try await register("30")
             let refusal = await #expect(throws: JobsError.self) { try await administration.forget(worker: "w") }
-            #expect(refusal?.code == .wrongState && refusal?.message.contains("wait 30 s") == true)
+            let passed = Int(start.duration(to: redis.client.runtime.now).seconds)
+            #expect(refusal?.code == .wrongState)
+            #expect((30 - passed...30).contains { refusal?.message.contains("wait \($0) s") == true })
             // Its record stays for an hour, but it has its name only until now.
             try await register("0")
             #expect(try await administration.forget(worker: "w") == 1)

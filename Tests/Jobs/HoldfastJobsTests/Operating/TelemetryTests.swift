@@ -30,7 +30,7 @@ import Tracing
             // The execution of a worker that died, for this one to repair.
             try await queue.enqueue("echo", "c")
             _ = try await redis.take(from: "q", lease: .zero)
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.burst = true
             configuration.concurrency = 1
             configuration.maintenanceInterval = .milliseconds(50)
@@ -64,7 +64,7 @@ import Tracing
         try await withRedis { redis in
             try await redis.queue("q").enqueue([try NewJob("sleep"), try NewJob("sleep")])
             try await redis.client.runtime.sleep(for: pause)
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.burst = true
             try await Worker(
                 queues: [QueueName("q")], client: redis.client, handlers: registry, configuration: configuration,
@@ -151,7 +151,7 @@ import Tracing
             let id = try await ServiceContext.withValue(request.context) { try await queue.enqueue("f") }
             request.end()
             let orphan = try await queue.enqueue("f")
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.burst = true
             try await Worker(
                 queues: [QueueName("q")], client: redis.client, handlers: registry, configuration: configuration,

@@ -154,7 +154,7 @@ import Testing
             try await redis.queue("q").enqueue("f", options: [.id(id)])
             _ = try await redis.text("ACL", "SETUSER", "reader", "on", ">p", "~*", "+@all", "-@scripting")
             let url = redis.server.url.replacing("redis://", with: "redis://reader:p@")
-            let reader = RedisClient(try RedisConfiguration(url: url))
+            let reader = RedisClient(try RedisConfiguration(url: url).patient)
             let details = try? await JobAdministration(reader).details(of: id)
             await reader.close()
             #expect(details?.job.status == .queued)

@@ -43,7 +43,7 @@ import Testing
             var handlers = HandlerRegistry()
             // Its results are as big, so the completions are cut as well.
             handlers.register("f") { (text: String, _) in text }
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.burst = true
             configuration.concurrency = 8
             try await Worker(
@@ -126,13 +126,13 @@ import Testing
             let id = try await queue.enqueue("f")
             var handlers = HandlerRegistry()
             handlers.register("f") { (_: NoArguments, _) in }
-            var configuration = WorkerConfiguration()
+            var configuration = WorkerConfiguration.patient
             configuration.burst = true
             let troubles = Mutex(0)
             let worker = try Worker(
                 queues: [queue.name], client: redis.client, handlers: handlers, configuration: configuration,
                 observe: { if case .troubled = $0 { troubles.withLock { $0 += 1 } } })
-            let other = RedisClient(try RedisConfiguration(url: redis.server.url))
+            let other = RedisClient(try RedisConfiguration(url: redis.server.url).patient)
             try await other.send(RedisCommand("CONFIG", "SET", "maxmemory", "1"))
             async let end: Void = worker.run()
             try await eventually { troubles.withLock({ $0 }) >= 2 }

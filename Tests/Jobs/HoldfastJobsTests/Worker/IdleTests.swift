@@ -1,6 +1,7 @@
 import HoldfastRedis
 import HoldfastRuntime
 import Logging
+import RedisFixture
 import Synchronization
 import TestWorld
 import Testing
@@ -12,13 +13,13 @@ import Testing
     /// Nothing but its waits disturbs it.
     private func worker(
         _ client: RedisClient, _ handlers: HandlerRegistry = HandlerRegistry(), queues: [String] = ["q"],
-        log: EventLog = EventLog()
+        observe: @escaping @Sendable (WorkerEvent) -> Void = { _ in }
     ) throws -> Worker {
-        var configuration = WorkerConfiguration()
+        var configuration = WorkerConfiguration.patient
         configuration.maintenanceInterval = .seconds(60)
         return try Worker(
             queues: queues.map { try QueueName($0) }, client: client, handlers: handlers,
-            configuration: configuration, observe: log.add)
+            configuration: configuration, observe: observe)
     }
 
     /// How often the server was asked to wait for an entry.
@@ -59,13 +60,13 @@ import Testing
             try await withWorker(try worker(redis.client)) {
                 try await redis.untilBlocked(1)
                 try await JobAdministration(redis.client).pause(queue.name)
-                try await redis.client.send(RedisCommand("CONFIG", "RESETSTAT"))
                 try await queue.enqueue("f")
+                try await redis.client.send(RedisCommand("CONFIG", "RESETSTAT"))
                 try await redis.untilBlocked(0)
                 // Time enough to ask many times.
                 for _ in 0..<200 { try await redis.client.send(RedisCommand("PING")) }
                 let waits = try await waits(redis)
-                // Since 7.2 a server counts a command that has waited when it ends, and so the wait that the job ended.
+                // One wait may have been on its way.
                 #expect(waits <= 1)
                 #expect(try await queue.counts().queued == 1)
             }
@@ -74,17 +75,25 @@ import Testing
 
     /// Each wait ends at once there. Only the loop makes pauses, so none may come without it.
     @Test func queuesThatCannotBeUsedDoNotWakeEachOther() async throws {
-        try await withRedis { redis in
+        let clock = ManualClock(isRunning: true)
+        try await withRedis(runtime: clock) { redis in
             let names = ["q", "other"]
             for name in names {
                 try await redis.queue(name).enqueue("f")
                 try await redis.client.send(RedisCommand("SET", RedisArgument("rq:finished:\(name)"), "something else"))
             }
-            let log = EventLog()
-            try await withWorker(try worker(redis.client, queues: names, log: log)) {
-                // More than it takes until the queues count as empty.
-                let troubles = 16
-                await log.wait(for: { if case .troubled = $0 { true } else { false } }, count: troubles)
+            // More than it takes until the queues count as empty.
+            let troubles = 16
+            let (seen, stands) = (Counter(), Gate())
+            let worker = try worker(redis.client, queues: names) { event in
+                guard case .troubled = event, seen.increment() == troubles else { return }
+                // The loop's pause lasts until the waits are counted.
+                clock.pause()
+                stands.open()
+            }
+            try await withWorker(worker) {
+                defer { clock.resume() }
+                try await stands.pass()
                 let waits = try await waits(redis)
                 #expect(waits <= 2 * troubles)
             }

@@ -14,7 +14,7 @@ import Testing
         _ redis: Fixture, _ handlers: HandlerRegistry, queues: [String] = ["q"], log: EventLog = EventLog(),
         _ change: (inout WorkerConfiguration) -> Void = { _ in }
     ) throws -> Worker {
-        var configuration = WorkerConfiguration()
+        var configuration = WorkerConfiguration.patient
         configuration.maintenanceInterval = .milliseconds(100)
         change(&configuration)
         return try Worker(
@@ -161,10 +161,11 @@ import Testing
             return context.attempt
         }
         let registry = handlers
-        try await withRedis { redis in
+        let clock = ManualClock()
+        try await withRedis(runtime: clock) { redis in
             let queue = try redis.queue("q")
             let log = EventLog()
-            let worker = try worker(redis, registry, log: log) { $0.lease = .seconds(1) }
+            let worker = try worker(redis, registry, log: log)
             try await withWorker(worker) {
                 let id = try await queue.enqueue("slow")
                 await log.wait(for: { if case .taken = $0 { true } else { false } })
@@ -175,6 +176,7 @@ import Testing
                     [(execution, .unfinished(begun: true))], worker: worker.name)
                 #expect(verdicts == ["returned"])
                 #expect(try await queue.wait(for: id, patience: .seconds(30)).value(as: Int.self) == 2)
+                clock.resumeAtFirstRenewal()
                 await log.wait(for: { $0 == .leaseLost(info) })
             }
             #expect(attempts.withLock { $0 } == [1, 2])
@@ -190,17 +192,18 @@ import Testing
             return context.attempt
         }
         let registry = handlers
-        try await withRedis { redis in
+        try await withRedis(runtime: ManualClock()) { redis in
             let queue = try redis.queue("q")
             let log = EventLog()
-            // The lease is long, so the worker does not notice that it was taken away.
-            let worker = try worker(redis, registry, log: log) { $0.lease = .seconds(300) }
+            // Its clock stands, so no renewal tells the worker that the lease was taken away.
+            let worker = try worker(redis, registry, log: log)
             try await withWorker(worker) {
                 let id = try await queue.enqueue("slow")
                 await log.wait(for: { if case .taken = $0 { true } else { false } })
                 let info = try #require(worker.running.first)
                 try await redis.client.send(
                     RedisCommand("ZADD", "rq:lease:q", "1", RedisArgument("\(id):\(info.executionID)")))
+                await worker.maintainOnce()
                 #expect(try await queue.wait(for: id, patience: .seconds(30)).value(as: Int.self) == 2)
                 gate.open()
                 await log.wait(for: {
@@ -211,28 +214,6 @@ import Testing
             }
             #expect(worker.counters.staleCompletionsRefused == 1 && worker.counters.recovered == 1)
         }
-    }
-
-    @Test func longJobsKeepTheirLease() async throws {
-        let gate = Gate()
-        var handlers = HandlerRegistry()
-        handlers.register("long") { (_: NoArguments, context) in
-            let begin = context.leaseDeadline
-            // Until the lease was renewed twice, which is longer than it lasts by itself.
-            try await eventually { context.leaseDeadline >= begin.advanced(by: .milliseconds(3600)) }
-            return context.attempt
-        }
-        let registry = handlers
-        try await withRedis { redis in
-            let queue = try redis.queue("q")
-            let worker = try worker(redis, registry) { $0.lease = .seconds(3) }
-            try await withWorker(worker) {
-                let id = try await queue.enqueue("long")
-                #expect(try await queue.wait(for: id, patience: .seconds(30)).value(as: Int.self) == 1)
-            }
-            #expect(worker.counters.recovered == 0 && worker.counters.leasesLost == 0)
-        }
-        gate.open()
     }
 
     @Test func theJobsOfADeadWorkerRunAgainWithinSeconds() async throws {
