@@ -121,7 +121,8 @@ struct JobsCommandTests {
     @Test func theJobOfAKilledWorkerIsRunByAnother() async throws {
         try await withStore { url in
             try await withWorker(url, "--allow-commands", "--lease", "60s", "--name", "victim") { first in
-                #expect(try await enqueue(at: url, waitingFor: "/dev/null/never") == "job\n")
+                let enqueued = try await enqueue(at: url, waitingFor: "/dev/null/never")
+                #expect(enqueued == "job\n")
                 #expect(try await first.next("taken") != nil)
                 first.child.signal(.kill)
                 #expect(try await first.child.waitUnlessCancelled() == .signalled(SIGKILL))
