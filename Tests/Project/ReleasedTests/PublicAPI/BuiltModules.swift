@@ -24,17 +24,29 @@ struct BuiltModules: Sendable {
         return text
     }
 
+    #if arch(arm64)
+        private static let architecture = "aarch64"
+    #else
+        private static let architecture = "x86_64"
+    #endif
+
     private let tool: String
     private let moduleMaps: [String]
 
     init() throws {
         tool = try Self.find("swift-symbolgraph-extract")
-        let checkouts = Self.directory.deletingLastPathComponent().deletingLastPathComponent().appending(
-            path: "checkouts")
+        // The depth of the products depends on the build system.
+        let ancestors = sequence(first: Self.directory) { $0.path == "/" ? nil : $0.deletingLastPathComponent() }
+        let checkouts = ancestors.map { $0.appending(path: "checkouts") }.first { !Self.children($0).isEmpty }
+        guard let checkouts else { throw BuiltModulesError(description: "\(Self.directory) is in no build folder") }
         let sources = Self.children(checkouts).map { $0.appending(path: "Sources") }
         let targets = (sources + Self.children(Baseline.root.appending(path: "Sources"))).flatMap(Self.children)
-        moduleMaps = (targets + targets.map { $0.appending(path: "include") } + Self.children(Self.directory))
-            .map { $0.appending(path: "module.modulemap").path }
+        let folders = targets + targets.map { $0.appending(path: "include") } + Self.children(Self.directory)
+        // swiftbuild keeps the maps that it generates apart from the products.
+        let generated = Self.children(Self.directory.appending(path: "../../Intermediates.noindex"))
+            .filter { $0.lastPathComponent.hasPrefix("GeneratedModuleMaps") }
+            .flatMap(Self.children).filter { $0.pathExtension == "modulemap" }
+        moduleMaps = (folders.map { $0.appending(path: "module.modulemap") } + generated).map(\.path)
             .filter(FileManager.default.fileExists)
     }
 
@@ -58,9 +70,9 @@ struct BuiltModules: Sendable {
         let built = Self.directory
         var command = Command(tool)
         command.arguments = [
-            "-module-name", module, "-I", built.appending(path: "Modules").path,
+            "-module-name", module, "-I", built.path, "-I", built.appending(path: "Modules").path,
             "-module-cache-path", built.appending(path: "ModuleCache").path,
-            "-target", built.deletingLastPathComponent().lastPathComponent, "-output-dir", place,
+            "-target", "\(Self.architecture)-unknown-linux-gnu", "-output-dir", place,
             "-minimum-access-level", "public", "-skip-synthesized-members",
         ]
         command.arguments += moduleMaps.flatMap { ["-Xcc", "-fmodule-map-file=\($0)"] }
