@@ -76,7 +76,9 @@ def usual(options: argparse.Namespace) -> int:
 
 
 def short(options: argparse.Namespace) -> int:
-    return run(chosen(slow_suites(options.program), SHORT_LIST), "scripts/test.sh --slow", options.minutes)
+    suites = slow_suites(options.program)
+    alone = [suite for suite in suites if suite.lane == "alone"]
+    return run(alone + chosen(suites, SHORT_LIST), "scripts/test.sh --slow", options.minutes)
 
 
 def slow(options: argparse.Namespace) -> int:

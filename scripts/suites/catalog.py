@@ -10,14 +10,8 @@ PYTHON_TESTS: Path = Path("clients/python/tests")
 PYTHON_PARTS: int = 6
 """Each part of the usual Python tests starts its own servers, and short parts keep all lanes busy."""
 
-SHORT_LIST: tuple[str, ...] = (
-    "chaos-smoke",
-    "verify-holdfast",
-    "tests/frameworks/test_released*.py",
-    "LuaTests.",
-    "HoldfastAgentsTests.RunCrashTests/aKillAroundAnEffect",
-)
-"""CI runs the slow suites whose names contain one of these."""
+SHORT_LIST: tuple[str, ...] = ("tests/frameworks/test_released", "LuaTests.")
+"""CI runs the slow suites whose names contain one of these, and all that run alone."""
 
 
 @dataclass(frozen=True)
