@@ -262,7 +262,7 @@ add(
             [
                 "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
                 "HoldfastResources", "HoldfastRuntime", "HoldfastValues", "HoldfastWorkflows",
-            ]),
+            ])
     ])
 
 add(
@@ -410,6 +410,7 @@ add(
         .target(name: "CTestSetup"),
         module("Checkout"),
         module("TestTags"),
+        module("Patience", ["HoldfastJobs", "HoldfastLocks", "HoldfastRedis"]),
         module("PythonEnvironment", ["Checkout", "HoldfastProcess"]),
         module("TestWorld", ["HoldfastProcess", "HoldfastRuntime"]),
         module("LocalHTTPServer", [nioCore, nioPosix, nioHTTP1]),
@@ -453,7 +454,7 @@ add(
             "agent-file-worker",
             [
                 "AgentFaults", "HoldfastAgentFiles", "HoldfastAgents", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastProcess", "HoldfastRedis", "JobFaults",
+                "HoldfastProcess", "HoldfastRedis", "JobFaults", "Patience",
             ]),
         // A worker for the tests to kill at a statement of its transaction.
         module("TransactionFaults", ["HoldfastTransactions", "HoldfastWorkflows"]),
@@ -506,10 +507,14 @@ add(
         tests(
             "HoldfastRedisTests",
             [
-                "HoldfastRedis", "HoldfastRuntime", "HoldfastProcess", "CHiredis", "RedisFixture", "TestWorld", nioCore,
-                nioPosix,
+                "CHiredis", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "Patience", "RedisFixture",
+                "TestWorld", nioCore, nioPosix,
             ]),
-        tests("HoldfastRedisTLSTests", ["HoldfastRedis", "HoldfastRedisTLS", "RedisFixture", "TestWorld"]),
+        tests(
+            "HoldfastRedisTLSTests",
+            [
+                "HoldfastRedis", "HoldfastRedisTLS", "Patience", "RedisFixture", "TestWorld",
+            ]),
         tests(
             "HoldfastClusterTests",
             [
@@ -531,7 +536,7 @@ add(
             "HoldfastResourcesTests",
             [
                 "HoldfastCluster", "HoldfastConformance", "HoldfastCrypto", "HoldfastFencing", "HoldfastLocks",
-                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "TestWorld",
+                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "Patience", "TestWorld",
             ]),
         tests(
             "HoldfastSQLiteTests",
@@ -544,7 +549,7 @@ add(
             [
                 "HoldfastCluster", "HoldfastConformance", "HoldfastHTTP", "HoldfastHTTPResource", "HoldfastHummingbird",
                 "HoldfastLocks", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastSQLite",
-                "LocalHTTPServer", httpTypes, hummingbird, log, nioCore, "TestWorld",
+                "LocalHTTPServer", "Patience", "TestWorld", httpTypes, hummingbird, log, nioCore,
             ]),
     ])
 
@@ -555,19 +560,20 @@ add(
             "HoldfastJobsTests",
             [
                 "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastRuntime", "HoldfastValues", "JobFaults", "LocalHTTPServer", "LockFaults", "PythonEnvironment",
-                "RedisFixture", "TestWorld", "job-worker", log, metrics, metricsTestKit, tracing, inMemoryTracing,
+                "HoldfastRuntime", "HoldfastValues", "JobFaults", "LocalHTTPServer", "LockFaults", "Patience",
+                "PythonEnvironment", "RedisFixture", "TestWorld", "job-worker", log, metrics, metricsTestKit, tracing,
+                inMemoryTracing,
             ]),
         tests(
             "HoldfastProgramsTests",
             [
-                "HoldfastPrograms", "HoldfastCluster", "HoldfastJobs", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastRuntime", "TestWorld",
+                "HoldfastCluster", "HoldfastJobs", "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis",
+                "HoldfastRuntime", "Patience", "TestWorld",
             ]),
         tests(
             "HoldfastServicesTests",
             [
-                "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastServices",
+                "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastServices", "Patience",
                 "RedisFixture", serviceLifecycle,
             ]),
     ])
@@ -640,7 +646,7 @@ add(
             "HoldfastMeasurementTests",
             [
                 "HoldfastBench", "HoldfastCluster", "HoldfastJobs", "HoldfastLocks", "HoldfastMeasurement",
-                "HoldfastRedis", "HoldfastRuntime", "TestWorld",
+                "HoldfastRedis", "HoldfastRuntime", "Patience", "TestWorld",
             ]),
         tests("HoldfastHistoryTests", ["HoldfastHistory", "HoldfastRuntime"]),
         tests(

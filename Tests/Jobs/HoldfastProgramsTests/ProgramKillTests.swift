@@ -5,6 +5,7 @@ import HoldfastJobs
 import HoldfastProcess
 import HoldfastPrograms
 import HoldfastRedis
+import Patience
 import TestWorld
 import Testing
 

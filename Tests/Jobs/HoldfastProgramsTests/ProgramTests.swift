@@ -5,6 +5,7 @@ import HoldfastProcess
 import HoldfastPrograms
 import HoldfastRedis
 import HoldfastRuntime
+import Patience
 import TestWorld
 import Testing
 

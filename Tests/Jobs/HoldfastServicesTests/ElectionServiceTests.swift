@@ -3,6 +3,7 @@ import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
 import HoldfastServices
+import Patience
 import ServiceLifecycle
 import Testing
 
@@ -10,12 +11,7 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct ElectionServiceTests {
     @Test func aShutdownGivesEveryLeadershipBack() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 1) { cluster in
-            var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
-            configuration.nodeTimeout = .seconds(30)
-            for index in configuration.nodes.indices {
-                configuration.nodes[index].connectTimeout = .seconds(60)
-                configuration.nodes[index].commandTimeout = .seconds(60)
-            }
+            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs).patient
             _ = try await LockCluster.initialize(configuration)
             let (outside, locks) = (
                 try await LockCluster.connect(configuration), try await LockCluster.connect(configuration)

@@ -8,6 +8,7 @@ import HoldfastResources
 import HoldfastRuntime
 import Hummingbird
 import NIOCore
+import Patience
 import TestWorld
 import Testing
 
@@ -254,7 +255,7 @@ private struct Bent: RequestStore {
     @Test func serversThatShareAStoreActAsOne() async throws {
         let stage = Log<String>()
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let redis = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
+            let redis = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient)
             let store = RedisRequestStore(on: redis)
             try await withServer(router(stage, store)) { (one, client) async throws in
                 try await withServer(router(stage, store)) { (two, _) async throws in

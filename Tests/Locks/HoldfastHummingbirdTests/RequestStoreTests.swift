@@ -4,6 +4,7 @@ import HoldfastLocks
 import HoldfastRedis
 import HoldfastResources
 import HoldfastRuntime
+import Patience
 import Testing
 
 /// Both stores take the same steps.
@@ -18,7 +19,7 @@ import Testing
     private func withStore(_ kind: Kind, _ body: (any RequestStore) async throws -> Void) async throws {
         if kind == .memory { return try await body(MemoryRequestStore()) }
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let client = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
+            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient)
             do { try await body(RedisRequestStore(on: client)) } catch {
                 await client.close()
                 throw error

@@ -1,6 +1,7 @@
 import HoldfastCluster
 import HoldfastLocks
 import HoldfastRedis
+import Patience
 import Testing
 
 @testable import HoldfastResources
@@ -9,7 +10,7 @@ import Testing
 @Suite(.serialized) struct LedgerTests {
     private func withLedger(unfenced: Bool = false, _ body: (Ledger) async throws -> Void) async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let client = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
+            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient)
             let ledger = Ledger("test", on: client, unfenced: unfenced)
             _ = try await ledger.create(["a": 100, "b": 50])
             do {
@@ -73,7 +74,7 @@ import Testing
 
     @Test func aCommitThatFailsHasWrittenNothing() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let client = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
+            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient)
             let ledger = Ledger("odd", on: client)
             _ = try await ledger.create(["a": 100, "b": 50])
             try await client.send(RedisCommand("SET", "holdfast:ledger:odd:journal", "a string"))
@@ -94,7 +95,7 @@ import Testing
 
     @Test func moreCreditsThanTheScriptsCanCountAreRefused() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let client = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
+            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient)
             let ledger = Ledger("rich", on: client)
             for credits in [["a": 1 << 53], ["a": 1 << 52, "b": 1 << 52], ["a": .max, "b": .max]] as [[String: Int64]] {
                 await #expect(throws: ResourceError.self) { try await ledger.create(credits) }

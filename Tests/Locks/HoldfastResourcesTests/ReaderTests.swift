@@ -2,19 +2,18 @@ import HoldfastCluster
 import HoldfastLocks
 import HoldfastRedis
 import HoldfastResources
+import Patience
 import Testing
 
 /// A resource under a lock that readers share.
 @Suite(.serialized) struct ReaderTests {
     @Test(.timeLimit(.minutes(1))) func whatAReaderHasReadStaysTrueWhileItHoldsTheLock() async throws {
         try await withTemporaryCluster(nodes: 3, stores: 1) { cluster in
-            var configuration = LockClusterConfiguration(nodes: [])
-            configuration.nodes = try cluster.nodeURLs.map { try RedisConfiguration(patient: $0) }
+            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs).patient
             let ample = Duration.seconds(50)
-            configuration.nodeTimeout = ample
             _ = try await LockCluster.initialize(configuration)
             let locks = try await LockCluster.connect(configuration, patience: ample)
-            let store = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
+            let store = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient)
             let page = try RedisResource("page", on: store)
             let name = try LockName("page")
 

@@ -3,12 +3,13 @@ import HoldfastConformance
 import HoldfastLocks
 import HoldfastRedis
 import HoldfastResources
+import Patience
 import Testing
 
 @Suite(.serialized) struct RedisResourceTests {
     private func withClient(_ body: (RedisClient) async throws -> Void) async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
-            let client = RedisClient(try RedisConfiguration(patient: cluster.storeURLs[0]))
+            let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]).patient)
             do {
                 try await body(client)
             } catch {

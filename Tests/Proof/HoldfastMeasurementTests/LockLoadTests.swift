@@ -2,6 +2,7 @@ import HoldfastCluster
 import HoldfastLocks
 import HoldfastRedis
 import HoldfastRuntime
+import Patience
 import TestWorld
 import Testing
 
@@ -13,12 +14,7 @@ import Testing
         _ body: (LocalCluster, LockCluster, NIOTransport) async throws -> Void
     ) async throws {
         try await withTemporaryCluster(nodes: nodes, stores: 0) { cluster in
-            var configuration = try LockClusterConfiguration(urls: cluster.nodeURLs)
-            configuration.nodeTimeout = .seconds(30)
-            for index in configuration.nodes.indices {
-                configuration.nodes[index].commandTimeout = configuration.nodeTimeout
-                configuration.nodes[index].connectTimeout = configuration.nodeTimeout
-            }
+            let configuration = try LockClusterConfiguration(urls: cluster.nodeURLs).patient
             _ = try await LockCluster.initialize(configuration)
             let transport = NIOTransport()
             let locks = try await LockCluster.connect(configuration, transport: transport, runtime: runtime)

@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRedisTLS
+import Patience
 import RedisFixture
 import TestWorld
 import Testing

@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastRedis
 import HoldfastRedisTLS
+import Patience
 import RedisFixture
 import TestWorld
 import Testing

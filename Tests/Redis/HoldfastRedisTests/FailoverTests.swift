@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastProcess
 import HoldfastRuntime
+import Patience
 import RedisFixture
 import Testing
 

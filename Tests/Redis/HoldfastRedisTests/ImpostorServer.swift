@@ -1,5 +1,6 @@
 import NIOCore
 import NIOPosix
+import Patience
 import Synchronization
 
 @testable import HoldfastRedis

@@ -1,4 +1,5 @@
 import HoldfastRuntime
+import Patience
 import RedisFixture
 import TestWorld
 import Testing

@@ -1,4 +1,5 @@
 import HoldfastProcess
+import Patience
 import RedisFixture
 import TestWorld
 import Testing

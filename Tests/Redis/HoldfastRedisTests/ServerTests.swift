@@ -1,5 +1,6 @@
 import HoldfastProcess
 import HoldfastRuntime
+import Patience
 import RedisFixture
 import Synchronization
 import Testing

@@ -61,12 +61,3 @@ func decode(_ chunks: [[UInt8]], limit: Int = 1 << 20) -> (replies: [RedisReply]
     }
     return (replies, nil)
 }
-
-extension RedisConfiguration {
-    /// The same with timeouts that no load outlasts.
-    var patient: RedisConfiguration {
-        var configuration = self
-        (configuration.connectTimeout, configuration.commandTimeout) = (.seconds(60), .seconds(60))
-        return configuration
-    }
-}

@@ -196,7 +196,8 @@ import Testing
     @Test func theTimeOfARunEndsAModelAndATool() async throws {
         var limits = AgentLimits()
         limits.time = .seconds(9)
-        let silent = Agent(model: SilentModel(), limits: limits, runtime: ManualClock(skipping: .seconds(10), randomBits: .max))
+        let silent = Agent(
+            model: SilentModel(), limits: limits, runtime: ManualClock(skipping: .seconds(10), randomBits: .max))
         #expect(try await silent.run("go").stopReason == .timeLimit(.seconds(9)))
         // The call takes 15 of the run's 20 seconds; the rest is skipped, asleep or trying again.
         limits.time = .seconds(20)

@@ -8,6 +8,7 @@ import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
 import JobFaults
+import Patience
 
 /// A worker of agent files for the tests to kill: it kills itself when it comes to a point for the n-th time.
 ///
@@ -20,12 +21,7 @@ struct AgentFileWorker {
         let fault = ProcessFault(at: arguments[4], visit: visit, signal: .kill)
         let store = RedisClient(
             try RedisConfiguration(url: arguments[0]), scripts: JobScripts.all)
-        var nodes = try LockClusterConfiguration(urls: arguments[1].split(separator: ",").map(String.init))
-        nodes.nodeTimeout = .seconds(30)
-        for index in nodes.nodes.indices {
-            nodes.nodes[index].commandTimeout = nodes.nodeTimeout
-            nodes.nodes[index].connectTimeout = nodes.nodeTimeout
-        }
+        let nodes = try LockClusterConfiguration(urls: arguments[1].split(separator: ",").map(String.init)).patient
         let locks = try await LockCluster.connect(nodes)
         var settings = HTTPConfiguration()
         settings.usesProxyFromEnvironment = false

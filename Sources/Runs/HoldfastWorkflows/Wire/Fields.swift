@@ -25,7 +25,9 @@ package struct Fields: Sendable {
         return text
     }
 
-    package func optionalText(_ name: String) throws(BridgeError) -> String? { self[name] == nil ? nil : try text(name) }
+    package func optionalText(_ name: String) throws(BridgeError) -> String? {
+        self[name] == nil ? nil : try text(name)
+    }
 
     package func texts(_ name: String) throws(BridgeError) -> [String] {
         guard let value = self[name] else { return [] }
@@ -48,7 +50,9 @@ package struct Fields: Sendable {
         return number
     }
 
-    package func optionalInteger(_ name: String) throws(BridgeError) -> Int64? { self[name] == nil ? nil : try integer(name) }
+    package func optionalInteger(_ name: String) throws(BridgeError) -> Int64? {
+        self[name] == nil ? nil : try integer(name)
+    }
 
     package func flag(_ name: String) -> Bool { self[name]?.bool == true }
 

@@ -2,6 +2,7 @@ import HoldfastCluster
 import HoldfastLocks
 import HoldfastRedis
 import HoldfastRuntime
+import Patience
 import Synchronization
 import TestWorld
 import Testing
@@ -90,17 +91,17 @@ import Testing
             let locks = try await LockCluster.connect(nodes)
             let queue = try Queue("q", client: client)
             let entry = try entry()
-            let working = Mutex(0)
+            let working = Log<Void>()
             @Sendable func scheduler() -> CronScheduler {
                 CronScheduler([entry], client: client, locks: locks) { event in
-                    if event == .working { working.withLock { $0 += 1 } }
+                    if event == .working { working.add(()) }
                 }
             }
             @Sendable func wait(for count: Int) async throws {
                 try await eventually { try await queue.counts().queued >= count }
             }
             @Sendable func waitForTheSecond() async throws {
-                try await eventually { working.withLock { $0 } >= 2 }
+                await working.wait { $0.count >= 2 }
                 try await wait(for: try await queue.counts().queued + 2)
             }
             try await withThrowingTaskGroup(of: Void.self) { group in
@@ -114,7 +115,7 @@ import Testing
                 }
                 try await group.waitForAll()
             }
-            #expect(working.withLock { $0 } == 2)
+            #expect(working.all.count == 2)
             await locks.close()
             await client.close()
         }

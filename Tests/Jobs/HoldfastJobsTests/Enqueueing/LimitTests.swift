@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import Patience
 import Synchronization
 import TestWorld
 import Testing

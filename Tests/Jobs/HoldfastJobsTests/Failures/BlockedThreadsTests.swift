@@ -4,6 +4,7 @@ import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
 import JobFaults
+import Patience
 import TestWorld
 import Testing
 

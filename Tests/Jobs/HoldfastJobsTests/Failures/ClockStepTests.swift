@@ -1,6 +1,7 @@
 import HoldfastRedis
 import HoldfastRuntime
 import JobFaults
+import Patience
 import RedisFixture
 import Synchronization
 import TestWorld

@@ -1,6 +1,7 @@
 import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
+import Patience
 import RedisFixture
 import TestWorld
 import Testing

@@ -3,6 +3,7 @@ import HoldfastRedis
 import HoldfastRuntime
 import HoldfastValues
 import JobFaults
+import Patience
 import TestWorld
 import Testing
 

@@ -1,6 +1,7 @@
 import HoldfastRedis
 import HoldfastRuntime
 import HoldfastValues
+import Patience
 import Synchronization
 import TestWorld
 import Testing

@@ -3,6 +3,7 @@ import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
 import LockFaults
+import Patience
 import Synchronization
 import TestWorld
 import Testing

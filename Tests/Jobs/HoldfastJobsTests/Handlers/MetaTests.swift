@@ -3,6 +3,7 @@ import HoldfastLocks
 import HoldfastRedis
 import LockFaults
 import Logging
+import Patience
 import Synchronization
 import TestWorld
 import Testing

@@ -2,6 +2,7 @@ import Foundation
 import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
+import Patience
 import Synchronization
 import TestWorld
 import Testing

@@ -1,6 +1,7 @@
 import Foundation
 import HoldfastCluster
 import HoldfastRedis
+import Patience
 import TestWorld
 import Testing
 

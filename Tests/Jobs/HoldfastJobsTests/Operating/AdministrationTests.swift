@@ -3,6 +3,7 @@ import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
 import HoldfastValues
+import Patience
 import Testing
 
 @testable import HoldfastJobs

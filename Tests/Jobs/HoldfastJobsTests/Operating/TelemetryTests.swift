@@ -3,6 +3,7 @@ import HoldfastRedis
 import HoldfastRuntime
 import InMemoryTracing
 import MetricsTestKit
+import Patience
 import TestWorld
 import Testing
 import Tracing

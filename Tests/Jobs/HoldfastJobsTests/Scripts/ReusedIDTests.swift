@@ -1,5 +1,6 @@
 import HoldfastCluster
 import HoldfastRedis
+import Patience
 import Testing
 
 @testable import HoldfastJobs

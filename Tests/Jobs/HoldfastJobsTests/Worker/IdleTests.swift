@@ -1,6 +1,7 @@
 import HoldfastRedis
 import HoldfastRuntime
 import Logging
+import Patience
 import RedisFixture
 import Synchronization
 import TestWorld

@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import Patience
 import TestWorld
 import Testing
 

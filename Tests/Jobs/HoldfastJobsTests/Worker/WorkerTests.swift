@@ -1,6 +1,7 @@
 import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
+import Patience
 import Synchronization
 import TestWorld
 import Testing
