@@ -25,7 +25,9 @@ import Testing
             let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
             let link = try await FaultyLink.start(server.port, on: group, runtime: LiveRuntime())
             var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(link.port)")
-            (configuration.commandTimeout, configuration.connectTimeout) = (.seconds(30), .seconds(30))
+            configuration.commandTimeout = .seconds(10)
+            // A refused write waits for this in real time. Each write that needs a new connection is repeated.
+            configuration.connectTimeout = .seconds(1)
             configuration.maximumBackoff = .milliseconds(100)
             let clock = ManualClock(isRunning: true)
             let direct = RedisClient(try RedisConfiguration(url: "redis://127.0.0.1:\(server.port)"))
@@ -38,7 +40,7 @@ import Testing
                 try await group.shutdownGracefully()
             }
             do {
-                _ = try await bench.client.send(RedisCommand("SET", "warm", 1))
+                try await eventually { (try? await set("warm", bench.client)) != nil }
                 try await body(bench)
             } catch {
                 try await close()
