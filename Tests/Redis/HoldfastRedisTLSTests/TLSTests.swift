@@ -21,9 +21,11 @@ import Testing
     }
 
     /// The first event of a client: nil when it connected, otherwise why not.
-    private func outcome(_ server: RedisServer, host: String = "localhost", _ tls: RedisTLS) async throws -> RedisError?
-    {
+    private func outcome(
+        _ server: RedisServer, host: String = "localhost", _ tls: RedisTLS, within timeout: Duration = .seconds(60)
+    ) async throws -> RedisError? {
         var configuration = server.configuration
+        configuration.connectTimeout = timeout
         configuration.address = .tcp(host: host, port: server.port)
         configuration.secure = true
         let events = AsyncStream.makeStream(of: ConnectionEvent.self)
@@ -95,7 +97,8 @@ import Testing
 
     @Test func aServerWithoutTLSIsNamedAsSuch() async throws {
         try await RedisServer.with { server in
-            let error = try await outcome(server, RedisTLS(trust: .dangerouslyTrustAnyServer))
+            // The server may wait for the end of a line, until the handshake's time is over.
+            let error = try await outcome(server, RedisTLS(trust: .dangerouslyTrustAnyServer), within: .seconds(10))
             #expect(error?.code == .unreachable)
             #expect(error?.message.contains("TLS") == true, "\(String(describing: error))")
         }
