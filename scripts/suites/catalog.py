@@ -29,6 +29,7 @@ def usual_suites(program: str) -> list[Suite]:
     tagged = find_tagged(tests)
     prefixes = tuple(one.prefix for one in tagged)
     modules = Counter(test.partition(".")[0] for test in tests if not test.startswith(prefixes))
+    modules["ReleasedTests"] = len(tests)  # It has few tests, but each one reads all releases.
     skipped = f"^({'|'.join(one.pattern for one in tagged)})"
     swift = [
         Suite(module, swift_tests(program, "--filter", f"^{module}\\.", "--skip", skipped), needs_tests=True)
