@@ -45,9 +45,9 @@ def summary(options: argparse.Namespace) -> int:
     return int(options.status) or 1
 
 
-def run(suites: list[Suite], repetition: str, minutes: float = math.inf) -> int:
+def run(suites: list[Suite], repetition: str, minutes: float = math.inf, lanes_per_core: float = 1) -> int:
     began = time.monotonic()
-    width = lanes.usable_cores()
+    width = math.ceil(lanes.usable_cores() * lanes_per_core)
     print(f"Running {len(suites)} suites, {width} at a time. Their output is in {LOGS}.", flush=True)
     report = lanes.run(suites, LOGS, width, began + minutes * 60)
     if report.unfinished:
@@ -72,7 +72,8 @@ def chosen(suites: list[Suite], names: Sequence[str]) -> list[Suite]:
 
 
 def usual(options: argparse.Namespace) -> int:
-    return run(chosen(usual_suites(options.program), options.names), "scripts/test.sh --usual")
+    """These suites race no clock, and wait for their servers for 40% of their time."""
+    return run(chosen(usual_suites(options.program), options.names), "scripts/test.sh --usual", lanes_per_core=1.5)
 
 
 def short(options: argparse.Namespace) -> int:

@@ -1,4 +1,4 @@
-"""Runs suites side by side, one for each core, so that they do not starve each other."""
+"""Runs suites side by side, as many as the cores can serve."""
 
 import math
 import os
