@@ -179,6 +179,23 @@ move-no-wait         | long  | exclusive  | -DNO_WAIT
 move-watch-one       | long  | exclusive  | -DWATCH_ONE
 move-trust-restart   | long  | monotone   | -DFORGETS=1 -DTRUST_RESTART
 move-no-floor        | long  | monotone   | -DNO_FLOOR
+members              | short | holds      | -DN=3
+members-leases       | short | holds      | -DLEASES
+members-two          | long  | holds      | -DSPARES=2
+members-two-leases   | long  | holds      | -DSPARES=2 -DLEASES
+members-five         | long  | holds      | -DN=5
+members-any-view     | short | unique     | -DANY_VIEW
+members-late-view    | long  | unique     | -DLATE_VIEW
+members-few-records  | long  | unique     | -DFEW_RECORDS
+members-early-wait   | short | exclusive  | -DLEASES -DEARLY_WAIT
+members-any-witness  | long  | unique     | -DSPARES=2 -DANY_WITNESS
+members-no-members   | long  | unique     | -DSPARES=2 -DNO_MEMBERS
+members-no-marks     | long  | unique     | -DNO_MARKS
+successor            | short | holds      | -DN=3
+successor-five       | long  | holds      | -DN=5
+successor-minority   | long  | single     | -DMINORITY
+successor-overwrite  | long  | single     | -DOVERWRITE
+successor-blank      | short | single     | -DCOUNT_BLANK
 archive              | short | holds      | -DFAULTS=1 -DCOMMITS=2
 archive-3-commits    | long  | holds      | -DFAULTS=1
 archive-two-faults   | long  | holds      | -DFAULTS=2 -DCOMMITS=2
@@ -285,7 +302,9 @@ model() { # name of a variant
     archive*) echo archive.pml ;;
     handover*) echo handover.pml ;;
     line*) echo line.pml ;;
+    members*) echo members.pml ;;
     move*) echo move.pml ;;
+    successor*) echo successor.pml ;;
     names*) echo names.pml ;;
     readers*) echo readers.pml ;;
     repair*) echo repair.pml ;;
