@@ -61,6 +61,37 @@ extension TransactionTests {
         #expect(failure?.isConflict == true && ward.payments.all.isEmpty)
     }
 
+    /// With a lock of its own, the function sees what others commit after the write's first check.
+    @Test(arguments: [true, false]) func anErrorIsAConflictIfTheReadsHaveChanged(_ hasChanged: Bool) async throws {
+        let site = try await Site()
+        let ward = Ward(site.database)
+        let page = site.database.write("page", isolation: .readCommitted) { (_, _: NoResult) -> Void in
+            if hasChanged { try await site.execute("UPDATE doctors SET on_call = false") }
+            throw ToolError.refused("nobody answers")
+        }
+        let failure = try await site.failure { run in
+            try await ward.isOnCall(run, Doctor(name: "ann"))
+            try await page(run, NoResult())
+        }
+        #expect(failure?.isConflict == hasChanged)
+    }
+
+    @Test func theLocksOfAnEarlierCallDoNotChooseTheLevelOfAnError() async throws {
+        let site = try await Site()
+        let check = site.database.write("check") { (db, locks: Bool) -> Void in
+            if locks {
+                try await db.execute("SELECT 1 FROM account FOR UPDATE")
+                return
+            }
+            throw ToolError.refused(try await db.first("SHOW transaction_isolation", as: String.self) ?? "")
+        }
+        let failure = try await site.failure { run in
+            try await check(run, true)
+            try await check(run, false)
+        }
+        #expect(failure?.message.contains("serializable") == true, "\(failure as Any)")
+    }
+
     @Test func anAuthorsOwnWriteIsNoConflict() async throws {
         let site = try await Site()
         let ward = Ward(site.database)

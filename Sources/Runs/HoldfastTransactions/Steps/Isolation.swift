@@ -29,10 +29,11 @@ struct IsolationChoice {
         return level == tried
     }
 
-    /// Whether the function's error may come from an old snapshot, so that it deserves another try.
+    /// Whether the function's error may come from the level, so that it deserves another try.
     mutating func mayExplain(_ findings: Transaction.Findings) -> Bool {
-        if isFinal || level == nil { return false }
-        if findings.takesLocks { return !fits(takesLocks: true) }
+        if isFinal { return false }
+        // Without a lock, an error at the connection's own level may be one that no serial order has.
+        if findings.takesLocks || level == nil { return !fits(takesLocks: findings.takesLocks) }
         // "Get or create" cannot get a row that is newer than its snapshot.
         guard !hasMetDuplicate, findings.errors.contains(where: \.isDuplicate) else { return false }
         hasMetDuplicate = true

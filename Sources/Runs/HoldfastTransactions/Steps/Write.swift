@@ -102,7 +102,15 @@ final class Write {
         step.reportedStarts?.reset()
 
         try await validation?.beforeFunction(link, database: database)
-        let value: JSONValue = try await countingRows(link) { try await callFunction(link) }
+        let value: JSONValue
+        do { value = try await countingRows(link) { try await callFunction(link) } } catch let refusal as Refusal {
+            // The function may have seen what the author has not. That is a conflict, and no error of the call.
+            if let checker, let validation {
+                try await connections.setUp(checker)
+                try await validation.beforeCommit(checker)
+            }
+            throw refusal
+        }
         let committed = Committed(value: value, tags: try await validation?.afterFunction(link) ?? [:])
         try await store(committed, link, transaction: began["transaction"]?.integer)
 
@@ -138,7 +146,12 @@ final class Write {
         }
         // Deferred triggers may take locks or change what was read, and the commit must not wait for a row after the
         // last check.
-        if validation != nil || !choice.isFinal { try await link.run("SET CONSTRAINTS ALL IMMEDIATE") }
+        do {
+            if validation != nil || !choice.isFinal { try await link.run("SET CONSTRAINTS ALL IMMEDIATE") }
+        } catch let error as SQLError where error.meaning == .refusal {
+            if choice.mayExplain(findings) { throw Unprepared() }
+            throw Refusal(cause: error)
+        }
         if choice.isFinal { return value }
         var takesLocks: Bool = findings.takesLocks
         if !takesLocks { takesLocks = try await link.ask("has_own_locks()") == true }

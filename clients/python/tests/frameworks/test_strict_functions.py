@@ -46,6 +46,25 @@ def test_only_a_call_with_locks_of_its_own_leaves_serializable(open_shop, kind):
         step(change, ["SELECT 1 FROM pg_advisory_lock(1)"])
 
 
+@pytest.mark.parametrize("kind", LIBRARIES)
+def test_the_locks_of_an_earlier_call_do_not_choose_the_level_of_an_error(open_shop, kind):
+    change = SQLTools(open_shop(kind, strict=True).database, kind).change
+    step(change, [LOCK])
+    fails_unless_serializable = "SELECT 1 / (current_setting('transaction_isolation') = 'serializable')::int"
+    assert step(change, [fails_unless_serializable]) == [[1]]
+
+
+@pytest.mark.parametrize("kind", LIBRARIES)
+@pytest.mark.parametrize("has_changed", [True, False])
+def test_an_error_is_a_conflict_if_the_reads_have_changed(open_shop, kind, has_changed):
+    shop = open_shop(kind, strict=True)
+    tools = SQLTools(shop.database, kind, isolation="read committed")
+    tools.after = lambda text: has_changed and text == LEVEL and outside(shop.sql, RAISE)
+    with pytest.raises(hf.StepFailed) as failure:
+        tools.run(lambda query, change: (query(CENTS), change([LEVEL, "SELECT 1 / 0"])))
+    assert isinstance(failure.value, hf.Conflict) == has_changed
+
+
 def test_without_strict_a_lock_is_warned_of_and_another_level_still_checks_reads(open_shop, caplog):
     shop = open_shop("psycopg")
     assert step(SQLTools(shop.database, "psycopg").change, [LOCK, LEVEL]) == [["serializable"]]

@@ -104,6 +104,12 @@ def is_race(error: BaseException) -> bool:
     return Meaning.RACE in (meaning_of(error), meaning_of(error.__context__ or error))
 
 
+def is_refusal(error: BaseException) -> bool:
+    """Whether the error would end the step."""
+    is_passing = isinstance(error, Unavailable) or is_race(error) or is_outage(error)
+    return not is_passing and meaning_of(error) is Meaning.REFUSAL
+
+
 def is_outage(error: BaseException) -> bool:
     if sqlstate(error):
         return meaning_of(error) is Meaning.OUTAGE

@@ -34,10 +34,11 @@ class Level:
         return self.mode == tried
 
     def may_explain(self, sqlstates: set[str], takes_locks: bool) -> bool:
-        """Whether the function's error may come from an old snapshot, so that it deserves another try."""
-        if self.is_final or self.mode == "own":
+        """Whether the function's error may come from the level, so that it deserves another try."""
+        if self.is_final:
             return False
-        if takes_locks:
+        # Without a lock, an error at the connection's own level may be one that no serial order has.
+        if takes_locks or self.mode == "own":
             return not self.fits(takes_locks)
         # "Get or create" cannot get a row that is newer than its snapshot.
         is_first_duplicate = not self.has_met_duplicate and not _DUPLICATES.isdisjoint(sqlstates)

@@ -22,7 +22,7 @@ from ._check import Check, Footprint, Sighting
 from ._client_errors import marking_client_errors
 from ._connections import Connections
 from ._drivers import KeyReused, Statement, sqlstate
-from ._errors import sqlstates, timeouts_as_outages
+from ._errors import is_refusal, sqlstates, timeouts_as_outages
 from ._footprints import AuthorsRows
 from ._isolation import MODES, Isolation, Level
 from ._links import Link
@@ -146,7 +146,16 @@ class Write:
         watch = Watch() if check.reads else None
         if self.row_count is not None:
             await self.row_count.before_function(link)
-        value = await self._call(link, level, watch)
+        try:
+            value = await self._call(link, level, watch)
+        except (Unprepared, Escaped, TransactionEnded):
+            raise
+        except Exception as error:
+            # The function may have seen what the author has not. That is a conflict, and no error of the call.
+            if self.validation is not None and link.checker is not None and is_refusal(error):
+                with timeouts_as_outages():
+                    await self._check_committed(link.checker, check, None)
+            raise
         data, shape = record(value, hints(self.writer.function).get("return", Any), f"the result of {self.writer.name}")
 
         tags: dict[str, str] = {}
@@ -181,16 +190,16 @@ class Write:
         try:
             with statements.watched(), marking_client_errors(link.driver_connection):
                 value = await link.call(lambda handle: writer.invoke(handle, arguments), watch, writes=True)
+            if link.checker is not None or not level.is_final:
+                # Deferred triggers may take locks or change what was read, and the commit must not wait for a row
+                # after the last check.
+                await link.query(Statement("SET CONSTRAINTS ALL IMMEDIATE"))
         except (Escaped, TransactionEnded):
             raise
         except Exception as error:
             if not level.may_explain(sqlstates(error), statements.takes_locks):
                 raise
         else:
-            if link.checker is not None or not level.is_final:
-                # Deferred triggers may take locks or change what was read, and the commit must not wait for a row
-                # after the last check.
-                await link.query(Statement("SET CONSTRAINTS ALL IMMEDIATE"))
             if await self._fits(link, level, statements.takes_locks):
                 return value
         raise Unprepared
