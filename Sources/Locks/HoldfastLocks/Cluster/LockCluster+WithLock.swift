@@ -1,3 +1,6 @@
+import HoldfastRuntime
+import Synchronization
+
 extension LockCluster {
     /// Runs `body` while holding a lock, and renews the lease every third of its TTL.
     ///
@@ -9,7 +12,9 @@ extension LockCluster {
     ///   - wait: How long to try while others hold the lock.
     ///   - holdAtMost: The lease is declared lost when it has been held that long, whether or not `body` is done.
     ///   - reentrant: Whether `body` may run under a lease that this task, or one of its parents, holds already.
-    ///     Without it a task that waits for its own lock waits until its lease is lost, or for ever.
+    ///     Without it a task that waits for its own lock waits until its lease is lost, or for ever. Tasks that
+    ///     re-enter a writer's lease take turns, also with `wait: .none`. The block that has taken the lease returns
+    ///     when all of them have left it.
     /// - Returns: What `body` returns.
     /// - Throws: ``LockError`` when the lock was not acquired. ``LockError/lost(name:token:reason:)`` when the lease
     ///   ended while `body` ran, whatever `body` returned or threw. Otherwise what `body` throws.
@@ -53,17 +58,42 @@ extension LockCluster {
         _ request: LockRequest, _ wait: LockWait, _ holdAtMost: Duration?, _ reentrant: Bool,
         _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
-        if reentrant, let outer = try ReentrantLeases.lease(covering: request, of: self) {
-            let result = await Self.capture {
-                guard let observer = Self.blockObserver, !observer.hasEntered(outer) else {
-                    return try await body(outer)
+        if reentrant, let outer = try ReentrantLeases.lease(covering: request, of: self),
+            let block = try await reenter(outer, for: request, wait: wait)
+        {
+            defer { outer.reentries.leave(block) }
+            let result = await ReentrantLeases.with(outer, of: self, in: block) {
+                await Self.capture {
+                    guard let observer = Self.blockObserver, !observer.hasEntered(outer) else {
+                        return try await body(outer)
+                    }
+                    // The lease is that of the run's caller, and the next execution may have another one.
+                    return try await observer.observe(outer, revoke: {}) { try await body(outer) }
                 }
-                // The lease is that of the run's caller, and the next execution may have another one.
-                return try await observer.observe(outer, revoke: {}) { try await body(outer) }
             }
             return try await outcome(under: outer, result)
         }
         return try await holdObserved(try await take(request, wait: wait), atMost: holdAtMost, body)
+    }
+
+    /// Waits for a reentrant block's turn. The lock is the caller's already, so only `.upTo` limits that wait.
+    /// - Returns: nil if the block that has taken the lease is over, so that the caller must take the lock itself.
+    private func reenter(
+        _ lease: Lease, for request: LockRequest, wait: LockWait
+    ) async throws(LockError) -> Reentries.Block? {
+        let block = Reentries.Block(enclosing: ReentrantLeases.blocks)
+        switch lease.reentries.join(block, takesTurns: lease.mode == .exclusive) {
+        case .entered: return block
+        case .tooLate: return nil
+        case .waits: break
+        }
+        var deadline: Instant?
+        if case .upTo(let limit) = wait { deadline = runtime.now.advanced(by: limit) }
+        await block.turn.wait(until: deadline, runtime)
+        if block.hasEntered.load(ordering: .acquiring), lease.isValid { return block }
+        lease.reentries.leave(block)
+        try lease.checkValid()
+        throw Task.isCancelled ? .cancelled(name: request.text) : .held(name: request.text, retryAfter: nil, nodes: [])
     }
 
     /// Like ``hold(_:atMost:_:)``. In a workflow's code it also notices if another client has the lock during a wait.
@@ -121,7 +151,13 @@ extension LockCluster {
     ) async -> Result<Value, any Error> {
         // A task of its own, because the loss of the lease cancels it.
         await withTaskGroup(of: Result<Value, any Error>.self) { group in
-            group.addTask { await keeper.run { await Self.capture { try await body(lease) } } }
+            group.addTask {
+                await keeper.run {
+                    let result = await Self.capture { try await body(lease) }
+                    await lease.reentries.close()
+                    return result
+                }
+            }
             guard let outcome = await group.next() else {
                 preconditionFailure("the body's task ended without a result")
             }

@@ -39,6 +39,7 @@ public final class Lease: Sendable {
     let storedToken: FencingToken
     /// Nodes that are known to store it. Only set if the lock may be passed on.
     let storing: NodeSet
+    let reentries = Reentries()
     private let state: Mutex<State>
     private let runtime: any Runtime
     /// The nodes where a reader's grant may have arrived late, or may still arrive; see ``Acquisition/doubtful(for:)``.
@@ -139,7 +140,8 @@ public final class Lease: Sendable {
     /// - Returns: Whether this call ended it.
     @discardableResult
     func lose(_ reason: String) -> Bool {
-        state.withLock { state in
+        defer { reentries.leaseEnded() }
+        return state.withLock { state in
             if state.lossReason != nil { return false }
             state.lossReason = reason
             state.ended = runtime.now

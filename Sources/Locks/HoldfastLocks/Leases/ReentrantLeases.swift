@@ -4,6 +4,8 @@ package struct ReentrantLeases: Sendable {
         let lease: Lease
         /// One process may use several clusters.
         let cluster: ObjectIdentifier
+        /// Nil for the block that has taken the lease.
+        let reentry: Reentries.Block?
     }
 
     @TaskLocal private static var current: [Entry] = []
@@ -11,12 +13,14 @@ package struct ReentrantLeases: Sendable {
     package static var isAnyHeld: Bool { current.contains { !$0.lease.isReleased } }
 
     static func with<Value>(
-        _ lease: Lease, of cluster: LockCluster, _ body: () async -> Value
+        _ lease: Lease, of cluster: LockCluster, in reentry: Reentries.Block? = nil, _ body: () async -> Value
     ) async -> Value {
-        await $current.withValue(current + [Entry(lease: lease, cluster: ObjectIdentifier(cluster))]) {
-            await body()
-        }
+        let entry = Entry(lease: lease, cluster: ObjectIdentifier(cluster), reentry: reentry)
+        return await $current.withValue(current + [entry]) { await body() }
     }
+
+    /// The reentrant blocks around the calling code.
+    static var blocks: [Reentries.Block] { current.compactMap(\.reentry) }
 
     /// The lease that covers everything that is requested; nil when the task holds none of it.
     /// - Throws: ``LockError/invalid(_:)`` when the task holds only a part of it, or holds it as a reader and asks as a
