@@ -24,8 +24,8 @@ struct BridgeCommand: AsyncParsableCommand {
             over standard input and output, in lines of JSON. docs/reference/bridge.md describes the messages.
 
             The locks and runs belong to the parent process. They are free at once when it ends, and after their lease \
-            when it is paused. This command ends with its input, and ignores SIGTERM so that the parent can stop in \
-            order.
+            when it is paused. This command ends with its input, and ignores SIGTERM, SIGINT and SIGHUP so that the \
+            parent can stop in order.
 
             If nothing names servers, the first request starts the embedded cluster in the project's .holdfast.
 
@@ -40,7 +40,10 @@ struct BridgeCommand: AsyncParsableCommand {
     @OptionGroup var retention: RetentionOptions
 
     func run() async throws {
-        Interruption.current?.ignore { $0 == .terminate }
+        // A signal to all processes of a service must not free a lock under a running block. A person who types the
+        // messages can still press control-C.
+        let isTyped = isatty(STDIN_FILENO) == 1
+        Interruption.current?.ignore { $0 == .terminate || !isTyped }
         let parent: Int32 = getppid()
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let strand: any Strand = NIOTransport(group: loop).makeStrand()
