@@ -63,22 +63,23 @@ def test_a_task_re_enters_the_lock_of_its_parent_only_while_that_holds_it(client
     asyncio.run(main())
 
 
-def test_a_re_entry_that_outlasts_its_lease_reports_the_loss(client, name):
-    async def outlast(entered, released):
-        async with hf.lock(name, reentrant=True):
+def test_a_re_entry_that_outlasts_its_lease_reports_the_loss(cluster, name):
+    async def outlast(client, entered, released):
+        async with hf.lock(name, reentrant=True, client=client):
             entered.set()
             await released.wait()
 
-    async def main():
+    async def main(client):
         entered, released = asyncio.Event(), asyncio.Event()
-        async with hf.lock(name):
-            task = asyncio.create_task(outlast(entered, released))
+        async with hf.lock(name, client=client):
+            task = asyncio.create_task(outlast(client, entered, released))
             await entered.wait()
+        os.kill(client._child.connection().pid, signal.SIGKILL)
         released.set()
         await task
 
-    with pytest.raises(hf.LeaseLost):
-        asyncio.run(main())
+    with cluster.client() as client, pytest.raises(hf.LeaseLost):
+        asyncio.run(main(client))
 
 
 def test_a_lost_lease_cannot_be_re_entered(client, name):

@@ -3,6 +3,7 @@
 from ._chaos import chaos_point
 from ._client.effects import AsyncEffects, Effects
 from ._execution.emitter import Emitter
+from ._lock_blocks import Held
 from ._program import RELEASE
 from .calls import Call, add_step_hook, call, current_call
 from .client import AsyncClient, Client, OnBusy, default_client, set_default_client
@@ -112,6 +113,7 @@ __all__ = [
     "Error",
     "Found",
     "GapEvent",
+    "Held",
     "HeldCall",
     "Invalid",
     "JobFailed",

@@ -5,23 +5,26 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextvars import ContextVar
 from dataclasses import dataclass
+from types import FrameType
 from typing import Any
 
 from . import _chaos
 from ._blocking import CancelScope
 from ._bridge.connection import Message, Request
 from ._execution import lock_gaps
+from ._turns import Turn, Turns
 
 
 class Grant:
-    """A lock that the child holds for this process, until the block that has taken it ends."""
+    """A lock that the child holds for this process, until the last block under it ends."""
 
-    def __init__(self, request: Request, names: tuple[str, ...], held: Message, ttl: float) -> None:
+    def __init__(self, request: Request, names: tuple[str, ...], held: Message, ttl: float, is_shared: bool) -> None:
         self.request: Request = request
         self.names: tuple[str, ...] = (held["slot"],) if "slot" in held else names
         self.token: int = held["token"]
         self.candidate: str = held.get("candidate", "")
         self.ttl: float = ttl
+        self.turns: Turns = Turns(is_shared)
 
     @property
     def is_lost(self) -> bool:
@@ -31,7 +34,8 @@ class Grant:
         return float(await self.request.connection.call(blocks, "lock.check", lock=self.request.id))
 
     async def read(self, blocks: bool, name: str) -> Any:
-        return await self.request.connection.call(blocks, "value.read", name=name, token=self.token)
+        fields: Message = {"name": name, "token": self.token, "lock": self.request.id}
+        return await self.request.connection.call(blocks, "value.read", **fields)
 
     async def write(self, blocks: bool, name: str, text: str, key: str | None) -> int:
         fields: Message = {"name": name, "value": text, "token": self.token, "key": key}
@@ -53,7 +57,7 @@ class GrantOfCheck(Grant):
 
 @dataclass(eq=False)
 class Hold:
-    """One `with` block."""
+    """One `with` block, or one call of `acquire`."""
 
     grant: Grant
     lease: object
@@ -62,7 +66,11 @@ class Hold:
     outer: Hold | None
     run: lock_gaps.LockBlocks | None
     """Set if the block is in a workflow's code, and not in a step."""
-    is_reentry: bool = False
+    turn: Turn
+    taker: Hold | None = None
+    """For a reentrant block, the block that has taken the lease."""
+    frame: FrameType | None = None
+    """The frame that executes the `with` statement."""
     has_ended: bool = False
     scope: CancelScope | None = None
     section: _chaos.Section | None = None

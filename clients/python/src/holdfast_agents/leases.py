@@ -103,11 +103,12 @@ class Lease(_Reader):
 class SharedLease(_Reader):
     """A reader's right to use a shared lock. It has no `write` and no `token`, because a reader must not write.
 
-    `read` raises `StaleToken` if a later holder has used the value. Take the lock again then.
+    `read` raises `StaleToken` if a later writer has had the lock and the value was used since. Take the lock again then.
 
     Attributes:
         read_token: Raise the fence of your own resource to it before you read. It is larger than the token of every
-            earlier writer, and smaller than that of the next one.
+            earlier writer, and smaller than that of the next one. Another reader may have a larger one, so refuse a
+            reader only for a writer's token.
         name: The name of the lock.
         ttl: The length of the lease, in seconds.
     """

@@ -19,6 +19,7 @@ class lock(_LockBlock[Lease]):
     """Holds one or several locks in a `with` or `async with` block, which gets a `Lease`.
 
     If the lease is lost, an `async with` block is cancelled, and both kinds raise `LeaseLost` at their end.
+    The object is also a decorator, and has `acquire` for code that cannot use one block.
 
     A run does not hold the lock while it waits. If somebody else has had it between two of the block's steps, the
     block makes no further step with an effect, and raises `LeaseLost`.
@@ -30,7 +31,8 @@ class lock(_LockBlock[Lease]):
         hold_at_most: The seconds after which the lease counts as lost. The lock is free when the block has ended, or
             after `ttl` at the latest. A workflow can use this only inside a step.
         reentrant: Whether the block may run under the lease of an enclosing block, also one around the start of this
-            task. That lease keeps its own `ttl` and `hold_at_most`. Otherwise the block would wait for itself.
+            task. Otherwise the block would wait for itself. Tasks that re-enter take turns, also with `wait=0`. The
+            lease keeps its own `ttl` and `hold_at_most`, and lasts until the last block under it has ended.
         client: The client to use; `hf.default_client()` by default.
     """
 
