@@ -61,6 +61,17 @@ import Testing
         }
     }
 
+    @Test func theNameOfASemaphoreStandsForItsSlots() async throws {
+        try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
+            let store = ["--store", cluster.storeURLs[0]]
+            var hung = try await holder("hung", store + ["--slots", "1"])
+            defer { hung.child.signal(.kill) }
+            let revoked = try await holdfast(["locks", "revoke", "page", "--yes"] + store)
+            #expect(revoked.status == .exited(0) && revoked.output.contains("page#0"), "\(revoked)")
+            #expect(try await hung.end().status == .exited(76))
+        }
+    }
+
     @Test func theDashboardEndsAHolderAndWritesTheAuditLine() async throws {
         try await withTemporaryCluster(nodes: 0, stores: 1) { cluster in
             let store = ["--store", cluster.storeURLs[0]]

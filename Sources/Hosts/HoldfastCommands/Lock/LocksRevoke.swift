@@ -20,7 +20,7 @@ struct LocksRevoke: AsyncParsableCommand {
               holdfast locks revoke catalogue --owner web-3:4711 --yes --json
             """)
 
-    @Argument(help: "The lock's name, as 'holdfast locks' lists it.")
+    @Argument(help: "The lock's name, as 'holdfast locks' lists it. That of a semaphore stands for all of its slots.")
     var name: String
 
     @Option(help: "Only this holder, as 'holdfast locks' shows it, with or without --json. Default: all holders.")
@@ -50,7 +50,8 @@ struct LocksRevoke: AsyncParsableCommand {
     }
 
     private func revoke(_ name: LockName, at locks: LockCluster) async throws {
-        let held = await locks.holders(of: name, withWaiters: false)
+        var held = await locks.holders(of: name, withWaiters: false)
+        if held.sawMajority, held.locks.isEmpty { held = await locks.holders(ofSlotsOf: name) }
         guard held.sawMajority else {
             throw CommandFailure("no majority of the lock nodes answers: see 'holdfast locks'", code: .unavailable)
         }

@@ -15,6 +15,13 @@ extension LockCluster {
         try LockName("\(semaphore)#\(slot)")
     }
 
+    /// Lists the holders of all slots of a semaphore.
+    package func holders(ofSlotsOf semaphore: LockName) async -> HeldLocks {
+        let names = (0..<Self.maximumSlots).compactMap { try? Self.slot($0, of: semaphore) }
+        return await HeldLockReader(clients: NodeClients(all: nodes.map(\.client)), keys: keys)
+            .look(at: names, withWaiters: false)
+    }
+
     /// Acquires one slot of a semaphore; ``Lease/name`` tells which. All clients should pass the same number of slots.
     /// A client that passes a smaller number uses the first slots only.
     ///
@@ -50,8 +57,8 @@ extension LockCluster {
 
 /// Chooses the slots that an attempt tries to lock.
 private struct SlotPick: Sendable {
-    /// The attempt fails when other clients were faster at this many vacant slots.
-    private static let tries = 3
+    /// The attempt of a client that waits in line fails when others were faster at this many vacant slots.
+    private static let triesOfWaiter = 3
 
     let cluster: LockCluster
     let slots: [LockRequest]
@@ -75,32 +82,39 @@ private struct SlotPick: Sendable {
             case .failure(let error): return .failure(error)
             }
         }
-        var (soonest, vacant) = await look()
-        // If a slot's home does not answer, all nodes are asked.
-        var asksAll = false
-        for _ in 0..<Self.tries where !vacant.isEmpty && !Task.isCancelled {
-            let place = vacant.remove(at: random(vacant.count))
-            let slot = slots[place]
-            let first =
-                home == nil || asksAll ? nil : NodePreference.home(of: slot.names[0], nodes: cluster.nodes.count)
-            switch await cluster.attempt(slot, home: first, ticket: ticket) {
+        // How often each slot has looked vacant, and was refused.
+        var refusals: [Int: Int] = [:]
+        var wasFull = false
+        while !Task.isCancelled {
+            let (soonest, vacant) = await look()
+            // Clients that have met at a slot give it back, so an attempt without a second chance looks twice.
+            if vacant.isEmpty, wasFull || failure == nil || ticket != nil {
+                if case .held(_, _, let nodes)? = failure { return .failure(full(soonest, nodes)) }
+                return .failure(full(soonest, []))
+            }
+            wasFull = vacant.isEmpty
+            if wasFull { continue }
+            let worthTrying = vacant.filter { refusals[$0, default: 0] < 2 }
+            guard !worthTrying.isEmpty, ticket == nil || refusals.values.reduce(0, +) < Self.triesOfWaiter else {
+                // A slot was free a moment ago, so trying again soon is right.
+                return .failure(failure ?? full(nil, []))
+            }
+            let place = worthTrying[random(worthTrying.count)]
+            // The home decides between clients that have chosen the same slot, so that one of them gets it. But it may
+            // be silent, or keep a grant that nobody uses.
+            let asksHome = refusals[place] == nil && (home != nil || ticket == nil)
+            let first = asksHome ? NodePreference.home(of: slots[place].names[0], nodes: cluster.nodes.count) : nil
+            switch await cluster.attempt(slots[place], home: first, ticket: ticket) {
             case .success(let lease): return .success(lease)
             case .failure(.held(_, let left, let nodes)) where nodes.areKeptForWaiter:
                 return .failure(full(left, nodes))
             case .failure(.held(_, _, let nodes)):
-                // A slot was free a moment ago, so trying again soon is right.
-                soonest = nil
                 failure = full(nil, nodes)
-                if let first, nodes[first] == .noAnswer {
-                    asksAll = true
-                    vacant.append(place)
-                }
+                refusals[place, default: 0] += 1
             case .failure(let error): return .failure(error)
             }
         }
-        if Task.isCancelled { return .failure(.cancelled(name: text)) }
-        if case .held(_, nil, let nodes)? = failure, let soonest { return .failure(full(soonest, nodes)) }
-        return .failure(failure ?? full(soonest, []))
+        return .failure(.cancelled(name: text))
     }
 
     private var text: String { slots[0].channels[0].text }

@@ -30,6 +30,22 @@ import Testing
         }
     }
 
+    @Test(.timeLimit(.minutes(2)), arguments: [1, 3]) func asManyTasksAsFreeSlotsEachGetOneAtOnce(_ nodes: Int)
+        async throws
+    {
+        try await withLockCluster(nodes: nodes) { _, locks in
+            let other = try await LockCluster.connect(locks.configuration, patience: .ample)
+            for round in 0..<10 {
+                let semaphore = try LockName("round \(round)")
+                let slots = await Array(0..<20).concurrentMap { task in
+                    try? await [locks, other][task % 2].acquireSlot(of: semaphore, slots: 20, ttl: .ample).name
+                }
+                #expect(Set(slots.compactMap(\.self)).count == 20)
+            }
+            await other.close()
+        }
+    }
+
     @Test(.timeLimit(.minutes(2))) func neverMoreThanSlotsAndEveryWaiterIsServed() async throws {
         try await withLockCluster { _, locks in
             let inside = Tally()
