@@ -244,6 +244,10 @@ public final class RedisClient: Sendable {
         if error.code == .server, RedisError.isOfAnotherServer(error.message) { link.suspect(error.message) }
     }
 
+    /// Replaces the connection, unless it is new. Commands that were sent still get their replies.
+    /// - Parameter answer: What suggests that the address may lead to another server now.
+    package func reconnect(after answer: String) { link.suspect(answer) }
+
     /// Writes the queued commands to the socket now instead of in the strand's next turn. Call it only on the strand.
     package func flush() { link.flush() }
 

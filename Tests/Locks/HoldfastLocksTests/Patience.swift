@@ -104,6 +104,17 @@ extension ManualClock {
 }
 
 extension ClusterMember {
+    /// Waits until a client has begun the wait of a node, and lets that wait end.
+    func endWait() async throws {
+        let client = RedisClient(try RedisConfiguration(patient: url))
+        try await eventually {
+            let seen = try? await NodeSighting(of: client, LockKeys(prefix: "holdfast:"))
+            return seen.map { $0.record.claim?.runID == $0.runID && $0.record.claim?.isRecorded == true } ?? false
+        }
+        await client.close()
+        try await age(by: .seconds(100_000))
+    }
+
     /// Makes a node that waits for old leases look as if it had waited for `span` more.
     func age(by span: Duration) async throws {
         let (client, record) = (RedisClient(try RedisConfiguration(patient: url)), LockKeys(prefix: "holdfast:").node)

@@ -19,8 +19,10 @@ struct ClusterAdmit: AsyncParsableCommand {
             fewer than half a million locks per second were granted. In any case the node continues above everything \
             that the answering nodes remember.
 
-            The node must have been up for longer than the cluster's maximum TTL. Otherwise the command waits as long \
-            as --wait allows, or ends with exit status 75 and says how much time is left.
+            Without a floor, the command gives a superseded server its place back.
+
+            The node must wait for longer than the cluster's maximum TTL. Until then the command waits as long as \
+            --wait allows, or ends with exit status 75 and says how much time is left.
 
             Repeating the command is harmless. Exit status: 0 the node votes, 1 the node refused, 69 the node does not \
             answer, 75 it is too early.
@@ -47,7 +49,7 @@ struct ClusterAdmit: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How long to wait until the node has been up long enough. Default: do not wait.",
+            "How long to wait until the node may vote. Default: do not wait.",
             valueName: "time|forever"))
     var wait: WaitArgument?
 

@@ -14,7 +14,8 @@ struct ClusterMove: AsyncParsableCommand {
             Then restart your processes with the new HOLDFAST_NODES. Until then their steps that need a lock wait, and \
             all other work goes on. If the command is interrupted, run it again.
 
-            It changes nothing unless it reaches so many old nodes that the others are no quorum.
+            It changes nothing unless it reaches a majority of the old nodes with their data, and can write to all new \
+            ones. It refuses old nodes whose locks an earlier move has taken elsewhere.
 
             Examples:
               holdfast cluster move --store redis://s \\
@@ -33,7 +34,11 @@ struct ClusterMove: AsyncParsableCommand {
     @Flag(help: "Make the store its own lock node.")
     var toStore: Bool = false
 
-    @Flag(help: "Go on without the old nodes that do not answer. If they ever run again, a lock can have two holders.")
+    @Flag(
+        help: """
+            Go on without the old nodes that do not answer or have lost their data. If they ever run again, a lock \
+            can have two holders.
+            """)
     var oldNodesAreGone: Bool = false
 
     @OptionGroup var connection: ConnectionOptions

@@ -8,12 +8,17 @@ extension LockCluster {
     ///   - ticket: The caller's, if it stands in line.
     func attempt(_ request: LockRequest, home: Int? = nil, ticket: LockTicket? = nil) async -> Result<Lease, LockError>
     {
-        do throws(LockError) { return .success(try await tryOnce(request, home, ticket)) } catch {
+        do throws(LockError) {
+            return .success(try await tryOnce(request, home, ticket, repeats: quorum.tolerated))
+        } catch {
             return .failure(Task.isCancelled ? .cancelled(name: request.text) : error)
         }
     }
 
-    private func tryOnce(_ request: LockRequest, _ home: Int?, _ ticket: LockTicket?) async throws(LockError) -> Lease {
+    /// - Parameter repeats: How often to begin again because this client has counted on a superseded server.
+    private func tryOnce(
+        _ request: LockRequest, _ home: Int?, _ ticket: LockTicket?, repeats: Int
+    ) async throws(LockError) -> Lease {
         let start = runtime.now
         let owner = newOwner(for: request)
         let requests = OwnerRequests(request, owner: owner, keys: keys)
@@ -65,6 +70,9 @@ extension LockCluster {
             // If every node that was asked has refused, there is nothing to release.
             if !outcomes.allSatisfy(\.isRefusal) {
                 await giveBack(requests, by: NodeSet(outcomes.indices.filter { outcomes[$0] != .notAsked }))
+            }
+            if round.hadSupersededServer, repeats > 0, !Task.isCancelled {
+                return try await tryOnce(request, home, ticket, repeats: repeats - 1)
             }
             throw Self.judge(outcomes, request.text, quorum)
         }

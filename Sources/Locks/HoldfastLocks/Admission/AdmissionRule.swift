@@ -4,10 +4,12 @@ import HoldfastValues
 /// start to the next. It has no effects: the same facts give the same verdict.
 ///
 /// A node that restarts may have forgotten grants that a slow attempt still counts, and tokens that were issued. It
-/// votes again when its data are known to be complete, or when both of these are true:
+/// may also be another server, beside a predecessor that still votes. It votes again when its data are known to be
+/// complete, or after these steps:
 ///
-/// 1. It has been up for longer than any attempt can last.
-/// 2. Its floor is above every token that it could have helped to issue. A majority stores each token, and it shares a
+/// 1. A majority of the other nodes has recorded its identity; see ``Succession``.
+/// 2. Since then it has been up for longer than any attempt can last.
+/// 3. Its floor is above every token that it could have helped to issue. A majority stores each token, and it shares a
 ///    node with any majority of the *other* nodes, so their marks tell how high the floor must be.
 ///
 /// If a server synced every write, its data *seem* complete. But it may be a replica that replaced its primary and was
@@ -20,7 +22,10 @@ enum AdmissionRule {
         case admit(floor: Int64)
         /// The node is blank, and no client has noted since when.
         case notice
+        case succeed(Succession)
         case wait(String)
+        /// A later server has its place. Only an operator lets it return.
+        case superseded
         case foreign(String)
     }
 
@@ -44,12 +49,33 @@ enum AdmissionRule {
 
         /// Whether the node was initialised at the place at which it is listed.
         var isAtItsPlace: Bool { record.index == index }
+
+        var identity: ServerID { record.members[index] }
+
+        func belongs(to cluster: ClusterDescriptor) -> Bool { record.descriptor == cluster && isAtItsPlace }
     }
+
+    /// What the other nodes tell about one node.
+    struct Peers: Sendable {
+        /// The high-water marks of the *witnesses*: the other voters, and, if the node's data seem complete, also the
+        /// other nodes whose data seem complete. No superseded server is among them.
+        var highs: [Int64] = []
+        /// The latest servers that any node knows.
+        var known = Membership()
+        /// How many witnesses have recorded the node's identity.
+        var recording = 0
+        /// For how long none of the witnesses has voted, because all were restarted.
+        var silence = Duration.zero
+    }
+
+    static let supersededReason: String =
+        "another server has taken its place: use that one's address, or let this one return with "
+        + "'holdfast cluster admit'"
 
     /// Whether a node is one of the cluster's voters. The place counts, too, because a server that is listed twice is
     /// one voter.
     static func votes(_ node: Node, in cluster: ClusterDescriptor) -> Bool {
-        node.isAdmitted && node.record.descriptor == cluster && node.isAtItsPlace
+        node.isAdmitted && node.belongs(to: cluster)
     }
 
     /// Whether every write was synced to disk when the node was admitted last, and is now. Its data are then complete,
@@ -68,13 +94,29 @@ enum AdmissionRule {
         return !node.ownName.isEmpty && (node.record.server ?? node.ownName) == node.ownName
     }
 
-    /// The high-water marks that count for a node's floor: those of the other voters, and, if the node's data seem
-    /// complete, also those of other nodes whose data seem complete.
-    static func marks(for node: Node, among nodes: [Node], in cluster: ClusterDescriptor) -> [Int64] {
-        nodes.filter { other in
-            other.index != node.index && other.record.descriptor == cluster && other.isAtItsPlace
+    /// - Parameter nodes: All nodes that have answered.
+    static func peers(of node: Node, among nodes: [Node], in cluster: ClusterDescriptor) -> Peers {
+        let known = Membership(knownTo: nodes.map(\.record), in: cluster)
+        let witnesses = nodes.filter { other in
+            other.index != node.index && other.belongs(to: cluster) && !known.supersedes(other.record, at: other.index)
                 && (other.isAdmitted || seemsWhole(node) && seemsWhole(other))
-        }.map(\.record.high)
+        }
+        // An uptime counts whole seconds, so it may be a second too long.
+        let silence = witnesses.map { $0.isAdmitted ? .zero : max($0.uptime - .seconds(1), .zero) }.min()
+        return Peers(
+            highs: witnesses.map(\.record.high), known: known,
+            recording: witnesses.count { $0.record.members[node.index] == node.identity }, silence: silence ?? .zero)
+    }
+
+    /// A server that has restarted with old data may have lost its own last identity. Its lineage shows that.
+    static func isSuperseded(_ node: Node, known: Membership) -> Bool {
+        guard node.record.hasLineage, known.supersedes(node.record, at: node.index) else { return false }
+        return node.isAdmitted || isWhole(node) || node.identity.lineage != known[node.index].lineage
+    }
+
+    /// Whether this incarnation has claimed the latest identity of its place.
+    static func hasClaimed(_ node: Node, known: Membership) -> Bool {
+        node.record.claim?.runID == node.runID && !known.supersedes(node.record, at: node.index)
     }
 
     /// How long the node has certainly forgotten nothing; nil if it is blank and no client has noted since when.
@@ -92,8 +134,7 @@ enum AdmissionRule {
 
     static func neededMemory(forLeasesOf ttl: Duration) -> Duration { ttl + ttl / 100 + .seconds(1) }
 
-    /// - Parameter otherHighs: See ``marks(for:among:in:)``.
-    static func judge(_ node: Node, cluster: ClusterDescriptor, otherHighs: [Int64]) -> Verdict {
+    static func judge(_ node: Node, cluster: ClusterDescriptor, peers: Peers) -> Verdict {
         let record = node.record
         if let descriptor = record.descriptor {
             if let retirement = record.retirement { return .foreign(retirement.advice) }
@@ -106,18 +147,28 @@ enum AdmissionRule {
             if !node.isAtItsPlace {
                 return .foreign("it is node \(record.index ?? -1) of the cluster, but listed as node \(node.index)")
             }
-            if node.isAdmitted { return .voting }
+        }
+        if isSuperseded(node, known: peers.known) { return .superseded }
+        if record.descriptor != nil, node.isAdmitted { return .voting }
+        if record.invitations.contains(Invitation(to: cluster, place: node.index, runID: node.runID)) {
+            return .wait("a move is adding it: if 'holdfast cluster move' was interrupted, run it again")
         }
         let majority = Quorum(nodes: cluster.nodes).majority
         // Its own mark counts, too, because a counter may have been evicted unnoticed.
-        let floor = otherHighs.count >= majority ? max(otherHighs.max() ?? 0, record.high) : nil
-        let seemsWhole = seemsWhole(node)
-        // Nothing was forgotten. The copied marks are a second defence.
-        if isWhole(node) { return .admit(floor: floor ?? record.high) }
-        let advice = seemsWhole ? "; if no replica ever takes its place, add ?failover=never to its URL" : ""
+        let floor = peers.highs.count >= majority ? max(peers.highs.max() ?? 0, record.high) : nil
+        // Nothing was forgotten, and the copied marks are a second defence. But it must not vote with an identity that
+        // the other nodes do not know, because its successor might choose a lower one.
+        if isWhole(node), record.claim?.isRecorded != false { return .admit(floor: floor ?? record.high) }
         // This incarnation was initialised, and has never voted, so it has forgotten nothing.
         if record.admitted == nil, record.prepared == node.runID { return .admit(floor: floor ?? 0) }
         guard let remembers = memory(of: node) else { return .notice }
+        if floor != nil {
+            guard hasClaimed(node, known: peers.known) else { return .succeed(.claim) }
+            if record.claim?.isRecorded == false {
+                return .succeed(peers.recording >= majority ? .beginWait(waited: peers.silence) : .record)
+            }
+        }
+        let advice = seemsWhole(node) ? "; if no replica ever takes its place, add ?failover=never to its URL" : ""
         let needed = neededMemory(in: cluster)
         guard remembers > needed else {
             return .wait(
@@ -125,7 +176,7 @@ enum AdmissionRule {
         }
         guard let floor else {
             return .wait(
-                "it may have forgotten tokens, and only \(otherHighs.count) of \(majority) other admitted nodes "
+                "it may have forgotten tokens, and only \(peers.highs.count) of \(majority) other admitted nodes "
                     + "answer: 'holdfast cluster doctor' says what to do" + advice)
         }
         return .admit(floor: floor)

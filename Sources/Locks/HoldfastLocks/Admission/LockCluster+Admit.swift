@@ -12,6 +12,8 @@ extension LockCluster {
     /// nodes that answer. If its record was lost, it is copied from another node. When a majority votes again, clients
     /// admit the other nodes by themselves.
     ///
+    /// It also gives a superseded server its place back, which supersedes the server that has had it meanwhile.
+    ///
     /// Repeating the call does no harm, and neither do two calls at once, because a floor never sinks. If the node
     /// votes already, the call only raises its floor, and only if a floor is given.
     /// - Parameters:
@@ -30,7 +32,7 @@ extension LockCluster {
             throw .invalid("a floor of \(number) is not between 0 and 2^52")
         }
         let clients = NodeClients(
-            configuration.nodes, scripts: [LockScripts.notice, LockScripts.admit], transport: transport,
+            configuration.nodes, scripts: LockScripts.admission + LockScripts.membership, transport: transport,
             runtime: runtime)
         let admitter = OperatorAdmitter(
             clients: clients, keys: LockKeys(prefix: configuration.prefix), index: node, floor: floor, runtime: runtime)
@@ -63,7 +65,7 @@ private struct OperatorAdmitter: Sendable {
             case .waited: continue
             case .changed: changes += 1
             }
-            guard changes < 10 else {
+            guard changes < 20 else {
                 throw refused("its record is damaged or changes all the time: look at its key \(keys.prefix)node")
             }
         }
@@ -90,16 +92,20 @@ private struct OperatorAdmitter: Sendable {
         case .failure(let refusal): throw refused(refusal.sentence)
         }
         if let hazard = await client.evictionHazard() { throw refused("\(hazard)") }
+        let peers = AdmissionRule.peers(of: node, among: nodes, in: cluster)
         let verdict = OperatorAdmission.judge(
             node, cluster: cluster,
             highs: nodes.filter { $0.record.descriptor == cluster }.map { max($0.record.high, $0.record.floor) },
-            otherHighs: AdmissionRule.marks(for: node, among: nodes, in: cluster), floor: try await floorNumber())
+            peers: peers, floor: try await floorNumber())
         switch verdict {
         case .refused(let sentence): throw refused(sentence)
         case .notice:
             try await ask { client throws(RedisError) in
                 try await client.run(LockScripts.notice, keys: [keys.node], idempotent: true)
             }
+            return .changed
+        case .succeed(let step):
+            try await perform(step, for: node, among: nodes, in: cluster)
             return .changed
         case .tooEarly(let remaining):
             guard runtime.now.advanced(by: remaining) <= deadline else {
@@ -109,11 +115,13 @@ private struct OperatorAdmitter: Sendable {
             return .waited
         case .admit(let floor):
             let votedBefore = AdmissionRule.votes(node, in: cluster)
+            // Without a majority of voters, the nodes that answer have not recorded its identity yet.
+            try await perform(.record, for: node, among: nodes, in: cluster)
             // Stored with the admission, because they tell whether the data can be trusted after the next restart.
             if !node.syncsEveryWrite { node.syncsEveryWrite = await client.syncsEveryWrite() }
             node.ownName = await client.ownName()
             // A server that was restarted or flushed since it was read must be read again.
-            guard try await admit(node, cluster, floor) else { return .changed }
+            guard try await admit(node, cluster, floor, peers.known) else { return .changed }
             let others = nodes.filter { $0.index != index }
             let voting = others.count { Self.votesSoon($0, among: others, in: cluster, admittedFloor: floor) }
             return .done(
@@ -128,20 +136,31 @@ private struct OperatorAdmitter: Sendable {
         _ node: AdmissionRule.Node, among others: [AdmissionRule.Node], in cluster: ClusterDescriptor,
         admittedFloor: Int64
     ) -> Bool {
-        let marks = AdmissionRule.marks(for: node, among: others, in: cluster) + [admittedFloor]
-        switch AdmissionRule.judge(node, cluster: cluster, otherHighs: marks) {
+        var peers = AdmissionRule.peers(of: node, among: others, in: cluster)
+        peers.highs.append(admittedFloor)
+        switch AdmissionRule.judge(node, cluster: cluster, peers: peers) {
         case .voting, .admit: return true
-        case .notice, .wait, .foreign: return false
+        case .notice, .succeed, .wait, .superseded, .foreign: return false
+        }
+    }
+
+    private func perform(
+        _ step: Succession, for node: AdmissionRule.Node, among nodes: [AdmissionRule.Node],
+        in cluster: ClusterDescriptor
+    ) async throws(AdmissionError) {
+        try await ask { _ throws(RedisError) in
+            try await step.perform(
+                for: node, among: nodes, in: cluster, clients: clients.all, keys: keys, runtime: runtime)
         }
     }
 
     private func admit(
-        _ node: AdmissionRule.Node, _ cluster: ClusterDescriptor, _ floor: Int64
+        _ node: AdmissionRule.Node, _ cluster: ClusterDescriptor, _ floor: Int64, _ known: Membership
     ) async throws(AdmissionError) -> Bool {
         try await ask { client throws(RedisError) in
             try await client.run(
                 LockScripts.admit, keys: [keys.node],
-                arguments: LockScripts.admitArguments(node, cluster, floor: floor), idempotent: true)
+                arguments: LockScripts.admitArguments(node, cluster, floor: floor, known: known), idempotent: true)
         }.integer == 1
     }
 
@@ -199,9 +218,9 @@ private struct OperatorAdmitter: Sendable {
     }
 
     @discardableResult
-    private func ask(
-        _ body: (RedisClient) async throws(RedisError) -> RedisReply
-    ) async throws(AdmissionError) -> RedisReply {
+    private func ask<Reply>(
+        _ body: (RedisClient) async throws(RedisError) -> Reply
+    ) async throws(AdmissionError) -> Reply {
         do throws(RedisError) { return try await body(client) } catch {
             if error.code == .cancelled { throw .cancelled }
             throw .unreachable(error)

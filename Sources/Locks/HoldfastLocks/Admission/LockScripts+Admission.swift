@@ -23,6 +23,7 @@ extension LockScripts {
               and $node.index == $arg.index then return 1 end
             return 0
         end
+        redis.call('DEL', $key.members)
         redis.call('HSET', $key.node, $nodeField.cluster, $arg.cluster, $nodeField.nodes, $arg.nodes, $
           $nodeField.index, $arg.index,
             $nodeField.maximumTTL, $arg.maximumTTL, $nodeField.prepared, $arg.run)
@@ -73,6 +74,7 @@ extension LockScripts {
 
     enum Admit: String, ScriptParameter {
         case run, cluster, nodes, index, maximumTTL, floor, isDurable, blankSince, server, formerRun
+        case expectedMembers, members
     }
 
     /// Lets an incarnation vote. It will never issue a token at or below the floor.
@@ -80,9 +82,10 @@ extension LockScripts {
     /// KEYS: node.
     /// ARGV: run id, cluster id, number of nodes, index, maximum TTL in ms, floor, 1 if every write is synced else 0,
     /// the uptime in s at which the node was noticed to have forgotten or '' if it was not, the server's own name or
-    /// '', the run id of the former incarnation if the data are known to be complete or else ''.
+    /// '', the run id of the former incarnation if the data are known to be complete or else '', the membership that
+    /// the client has read, and that membership with what the other nodes know.
     /// Returns: 1 admitted; 0 the record belongs to another cluster, another size or another index, or the server has
-    /// been restarted or flushed since it was judged.
+    /// been restarted, flushed or given another membership since it was judged.
     /// Atomic: floor and admission appear together. The floor never sinks, so two admissions at once do no harm. The
     /// verdict about one incarnation never admits another one. The vote is written as the first field, because the
     /// other scripts find it faster there. Fields that only a blank or a prepared node needs are removed.
@@ -96,6 +99,7 @@ extension LockScripts {
         if $node.vote and ($node.blankSince or '') ~= $arg.blankSince then return 0 end
         if $node.cluster and ($node.cluster ~= $arg.cluster or $node.nodes ~= $arg.nodes $
           or $node.index ~= $arg.index) then return 0 end
+        if (redis.call('GET', $key.members) or '') ~= $arg.expectedMembers then return 0 end
         local stored = $node.vote
         \(writeAdmission)
         \(keepEpoch(of: "$arg.formerRun", for: "$arg.run", in: names(with: Admit.self)))
@@ -111,7 +115,8 @@ extension LockScripts {
         \(readVote)
         floor = math.max(floor, tonumber($arg.floor))
         high = math.max(high, floor)
-        redis.call('DEL', $key.node)
+        redis.call('DEL', $key.node, $key.members)
+        if $arg.members ~= '' then redis.call('SET', $key.members, $arg.members) end
         redis.call('HSET', $key.node,
             $nodeField.vote, $vote.format(floor, high, tonumber($arg.maximumTTL)) .. $arg.run,
             $nodeField.cluster, $arg.cluster, $nodeField.nodes, $arg.nodes, $nodeField.index, $arg.index, $
@@ -120,9 +125,13 @@ extension LockScripts {
         """)
 
     /// The arguments of ``admit`` for a node that was judged.
+    /// - Parameter known: The latest servers that the other nodes know.
     static func admitArguments(
-        _ node: AdmissionRule.Node, _ cluster: ClusterDescriptor, floor: Int64
+        _ node: AdmissionRule.Node, _ cluster: ClusterDescriptor, floor: Int64, known: Membership = Membership()
     ) -> [RedisArgument] {
+        var members = node.record.members
+        members.merge(known)
+        members[node.index] = node.identity
         let forgotSince = node.record.lapse.map { "\($0.since.components.seconds)" } ?? ""
         return Admit.arguments {
             switch $0 {
@@ -136,6 +145,8 @@ extension LockScripts {
             case .blankSince: RedisArgument(forgotSince)
             case .server: RedisArgument(node.ownName)
             case .formerRun: RedisArgument(AdmissionRule.isWhole(node) ? node.record.admitted ?? "" : "")
+            case .expectedMembers: RedisArgument(node.record.membersText)
+            case .members: RedisArgument(members.text)
             }
         }
     }

@@ -14,6 +14,7 @@ final class NodeAdmitter: Admitter {
     private let descriptor = Mutex<ClusterDescriptor?>(nil)
     /// The run ids of servers that were seen with a policy that evicts keys, by the nodes' places.
     private let evicting = Mutex<[Int: String]>([:])
+    private let superseded: SupersededServers
     /// Why this client must use none of its nodes.
     private let refusal: Mutex<String?> = Mutex(nil)
 
@@ -22,6 +23,7 @@ final class NodeAdmitter: Admitter {
         self.keys = keys
         self.runtime = runtime
         self.logger = logger
+        superseded = SupersededServers(keys: keys, runtime: runtime)
     }
 
     /// The cluster's descriptor; nil until a majority of nodes has shown it.
@@ -38,8 +40,10 @@ final class NodeAdmitter: Admitter {
     func run(_ changes: AsyncStream<Void>, afterCheck: @Sendable () -> Void) async {
         var changes = changes.makeAsyncIterator()
         while !Task.isCancelled {
-            await checkNodes()
+            let hasChangedNode = await checkNodes()
             afterCheck()
+            // A server's wait begins only after several steps, and this client may be short-lived.
+            if hasChangedNode { continue }
             if nodes.allSatisfy(\.isSettled) {
                 guard await changes.next() != nil else { return }
             } else {
@@ -56,27 +60,31 @@ final class NodeAdmitter: Admitter {
         var memory: String?
     }
 
-    private func checkNodes() async {
+    /// - Returns: Whether it has taken a step towards the wait of a node.
+    private func checkNodes() async -> Bool {
         var checked = await readNodes()
         for one in checked {
             if let retirement = one.facts.record.retirement { settle(one, .retired(retirement.advice)) }
         }
         checked.removeAll { $0.facts.record.retirement != nil }
-        guard let cluster = findDescriptor(in: checked) else { return }
+        guard let cluster = findDescriptor(in: checked) else { return false }
         for place in checked.indices where checked[place].node.isUndecided && !checked[place].facts.isAdmitted {
             checked[place].facts.syncsEveryWrite = await checked[place].node.client.syncsEveryWrite()
             checked[place].facts.ownName = await checked[place].node.client.ownName()
         }
         let all = checked.map(\.facts)
-        for one in checked where one.node.isUndecided {
+        let known = Membership(knownTo: all.map(\.record), in: cluster)
+        var hasChangedNode = false
+        for one in checked where one.node.isUndecided || known.supersedes(one.facts.record, at: one.facts.index) {
             // A server that is listed twice, under two names, would vote twice.
             if let twin = all.first(where: { $0.runID == one.facts.runID && $0.index != one.facts.index }) {
                 settle(one, .foreign("it is the same server as node \(twin.index)"))
                 continue
             }
             if await mayForget(one, cluster) { continue }
-            await judge(one, cluster, among: all)
+            if await judge(one, cluster, among: all) { hasChangedNode = true }
         }
+        return hasChangedNode
     }
 
     /// Whether the server may evict locks and counters, or has done so. It must not vote then.
@@ -100,39 +108,56 @@ final class NodeAdmitter: Admitter {
         return hazard != nil || reply?.integer != 0
     }
 
+    /// - Returns: Whether it has taken a step towards the node's wait.
     private func judge(
         _ checked: CheckedNode, _ cluster: ClusterDescriptor, among all: [AdmissionRule.Node]
-    ) async {
+    ) async -> Bool {
         let client = checked.node.client
-        let marks = AdmissionRule.marks(for: checked.facts, among: all, in: cluster)
-        switch AdmissionRule.judge(checked.facts, cluster: cluster, otherHighs: marks) {
-        case .voting: settle(checked, .voting(runID: checked.facts.runID))
+        let peers = AdmissionRule.peers(of: checked.facts, among: all, in: cluster)
+        let voting = LockNode.Standing.voting(
+            VoterView.Voter(runID: checked.facts.runID, identity: checked.facts.identity))
+        switch AdmissionRule.judge(checked.facts, cluster: cluster, peers: peers) {
+        case .voting: settle(checked, voting)
         case .foreign(let reason): settle(checked, .foreign(reason))
         case .wait(let reason): settle(checked, .waiting(reason))
+        case .superseded:
+            settle(checked, .superseded)
+            await superseded.leave(checked.node, runID: checked.facts.runID, among: nodes)
         case .notice:
             settle(checked, .waiting("it is blank: it may have forgotten leases and tokens"))
-            _ = await run(LockScripts.notice, on: checked)
+            return await change(checked, by: LockScripts.notice.name) { () throws(RedisError) in
+                try await client.run(LockScripts.notice, keys: [keys.node]).integer == 1
+            }
+        case .succeed(let step):
+            settle(checked, .waiting("it may have forgotten leases: the other nodes record that it has its place"))
+            return await change(checked, by: "members") { () throws(RedisError) in
+                try await step.perform(
+                    for: checked.facts, among: all, in: cluster, clients: nodes.map(\.client), keys: keys,
+                    runtime: runtime)
+            }
         case .admit(let floor):
-            let arguments = LockScripts.admitArguments(checked.facts, cluster, floor: floor)
-            if await run(LockScripts.admit, arguments, on: checked) == 1 {
+            let arguments = LockScripts.admitArguments(checked.facts, cluster, floor: floor, known: peers.known)
+            let isAdmitted = await change(checked, by: LockScripts.admit.name) { () throws(RedisError) in
+                try await client.run(LockScripts.admit, keys: [keys.node], arguments: arguments).integer == 1
+            }
+            if isAdmitted {
                 logger.info("admitted a lock node", metadata: ["node": "\(client.server)", "floor": "\(floor)"])
-                settle(checked, .voting(runID: checked.facts.runID))
+                settle(checked, voting)
             }
         }
+        return false
     }
 
     /// Runs a script that changes the node's record. A server that refuses it says why, for example that scripts may
     /// not call INFO.
-    private func run(
-        _ script: RedisScript, _ arguments: [RedisArgument] = [], on checked: CheckedNode
-    ) async -> Int64? {
-        do throws(RedisError) {
-            return try await checked.node.client.run(script, keys: [keys.node], arguments: arguments).integer
-        } catch {
+    private func change(
+        _ checked: CheckedNode, by script: String, _ call: () async throws(RedisError) -> Bool
+    ) async -> Bool {
+        do throws(RedisError) { return try await call() } catch {
             if error.code == .server {
-                settle(checked, .waiting("it refuses the script '\(script.name)': \(error.message)"))
+                settle(checked, .waiting("it refuses the script '\(script)': \(error.message)"))
             }
-            return nil
+            return false
         }
     }
 
@@ -160,25 +185,28 @@ final class NodeAdmitter: Admitter {
             for node in nodes {
                 group.addTask {
                     guard let info = try? node.client.serverInfo() else { return nil }
-                    guard
-                        let replies = try? await node.client.pipeline([
-                            NodeRecord.query(keys), RedisCommand("INFO", "server"), RedisCommand("INFO", "memory"),
-                        ])
-                    else { return nil }
-                    // Otherwise the node would count as silent.
-                    if case .failure(let error) = replies[0], error.code == .server, node.isUndecided {
-                        node.settle(.waiting("it answers \(error.message)"), runID: info.runID)
+                    let infos = [RedisCommand("INFO", "server"), RedisCommand("INFO", "memory")]
+                    guard let replies = try? await node.client.pipeline(NodeRecord.queries(keys) + infos) else {
+                        return nil
                     }
-                    guard case .success(let fields) = replies[0], let record = NodeRecord(fields),
-                        case .success(let text) = replies[1], let fresh = text.text.flatMap({ ServerInfo(info: $0) }),
-                        fresh.runID == info.runID
-                    else { return nil }
+                    let record: NodeRecord
+                    do throws(RedisError) { record = try NodeRecord(replies, server: node.client.server) } catch {
+                        // Otherwise the node would count as silent.
+                        if error.code == .server, node.isUndecided {
+                            node.settle(.waiting("it answers \(error.message)"), runID: info.runID)
+                        }
+                        return nil
+                    }
+                    let texts = replies.suffix(infos.count).map { (try? $0.get())?.text }
+                    guard let fresh = texts[0].flatMap({ ServerInfo(info: $0) }), fresh.runID == info.runID else {
+                        return nil
+                    }
                     let facts = AdmissionRule.Node(
                         record: record, index: node.index, runID: fresh.runID,
                         // The uptime before the question was sent, so that it is never too long.
                         uptime: fresh.uptime - began.duration(to: runtime.now), syncsEveryWrite: false,
                         neverFailsOver: node.client.configuration.neverFailsOver)
-                    return CheckedNode(node: node, facts: facts, memory: (try? replies[2].get())?.text)
+                    return CheckedNode(node: node, facts: facts, memory: texts[1])
                 }
             }
             var checked: [CheckedNode] = []
@@ -225,13 +253,13 @@ extension LockNode {
         switch current {
         case .voting, .foreign: true
         case .unknown: connectionError != nil
-        case .waiting, .retired: false
+        case .waiting, .superseded, .retired: false
         }
     }
 
     fileprivate var isUndecided: Bool {
         switch current {
-        case .unknown, .waiting, .retired: true
+        case .unknown, .waiting, .superseded, .retired: true
         case .voting, .foreign: false
         }
     }

@@ -4,13 +4,15 @@ import HoldfastRedis
 struct NodeRecord: Sendable {
     private static let fields: [NodeField] = [
         .cluster, .nodes, .index, .maximumTTL, .vote, .prepared, .durable, .blankRun, .blankSince, .server, .retired,
-        .advice, .lastVoter,
+        .advice, .lastVoter, .claim, .recorded, .successor, .invitations,
     ]
 
     var descriptor: ClusterDescriptor?
     var index: Int?
     /// The run id of the incarnation that may vote.
     var admitted: String?
+    /// Whether it has ever been admitted.
+    var hasVoted = false
     /// The run id of the incarnation in which the node was initialised.
     var prepared: String?
     /// Whether every write was synced to disk when that incarnation was admitted.
@@ -32,12 +34,61 @@ struct NodeRecord: Sendable {
     /// do, and the run id that voted until then.
     var retirement: (cluster: String, advice: String, lastVoter: String)?
 
-    /// The command that reads a node's record.
-    static func query(_ keys: LockKeys) -> RedisCommand {
-        RedisCommand("HMGET", arguments: [keys.node] + fields.map { RedisArgument($0.rawValue) })
+    var successor: Successor?
+    var invitations: [Invitation] = []
+
+    /// Set between a ``Succession/claim`` and the admission: the run id that has claimed the server's identity, and
+    /// whether a majority has recorded it.
+    var claim: (runID: String, isRecorded: Bool)?
+    /// The ``Membership`` as it is stored.
+    var membersText = ""
+    var secondServer: SecondServer?
+
+    /// A client's report that it still reaches a superseded server.
+    struct SecondServer: Sendable, Hashable {
+        let place: Int
+        let address: String
+
+        var text: String { "\(place) \(address)" }
     }
 
-    /// Reads the reply to ``query(_:)``; nil if it has another shape.
+    var members: Membership { Membership(text: membersText) }
+
+    /// The cluster that the node belongs to, or did until it was retired.
+    var clusterID: String? { retirement?.cluster ?? descriptor?.id }
+
+    /// Whether the identity in ``members`` is the server's own. A server whose record was deleted has none.
+    var hasLineage: Bool { descriptor != nil || claim != nil }
+
+    /// The commands that read a node's record. The membership is read before and after the rest, which shows that both
+    /// are of the same moment.
+    static func queries(_ keys: LockKeys) -> [RedisCommand] {
+        [
+            RedisCommand("MGET", keys.members, keys.secondServer),
+            RedisCommand("HMGET", arguments: [keys.node] + fields.map { RedisArgument($0.rawValue) }),
+            RedisCommand("GET", keys.members),
+        ]
+    }
+
+    /// Reads the replies to ``queries(_:)``.
+    /// - Throws: The error of a command; also if a reply has another shape, or the record has changed meanwhile.
+    init(_ results: [Result<RedisReply, RedisError>], server: String) throws(RedisError) {
+        let fields = try results[1].get()
+        guard let record = NodeRecord(fields), let others = try results[0].get().array, others.count == 2 else {
+            throw RedisError(.server, .answered, "HMGET was answered with \(fields)", server: server)
+        }
+        guard try results[2].get().text == others[0].text else {
+            throw RedisError(.disconnected, .notSent, "its record has changed just now", server: server)
+        }
+        self = record
+        membersText = others[0].text ?? ""
+        let report = others[1].text?.split(separator: " ", maxSplits: 1) ?? []
+        if report.count == 2, let place = Int(report[0]) {
+            secondServer = SecondServer(place: place, address: String(report[1]))
+        }
+    }
+
+    /// Reads the fields of the record; nil if the reply has another shape.
     init?(_ reply: RedisReply) {
         guard let replies = reply.array, replies.count == Self.fields.count else { return nil }
         let values = Dictionary(uniqueKeysWithValues: zip(Self.fields, replies))
@@ -55,6 +106,9 @@ struct NodeRecord: Sendable {
         }
         server = values[.server]?.text
         retirement = values[.retired]?.text.map { ($0, values[.advice]?.text ?? "", values[.lastVoter]?.text ?? "") }
+        successor = values[.successor]?.text.map(Successor.init(text:))
+        invitations = (values[.invitations]?.text ?? "").split(separator: " ").map { Invitation(text: String($0)) }
+        claim = values[.claim]?.text.map { ($0, values[.recorded]?.integer == 1) }
         isDamaged = descriptor == nil && values[.cluster]?.isNull == false
         guard let text = values[.vote]?.text else { return }
         guard let vote = Vote(text) else {
@@ -64,16 +118,12 @@ struct NodeRecord: Sendable {
         floor = vote.floor
         high = vote.high
         admitted = vote.voter
+        hasVoted = vote.hasMaximumTTL
     }
 
     init() {}
 
-    /// - Throws: Also if the reply has another shape.
     static func read(_ client: RedisClient, _ keys: LockKeys) async throws(RedisError) -> NodeRecord {
-        let reply = try await client.send(query(keys).idempotent)
-        guard let record = NodeRecord(reply) else {
-            throw RedisError(.unexpectedReply, .answered, "not HMGET's reply", server: client.server)
-        }
-        return record
+        try NodeRecord(try await client.pipeline(queries(keys)), server: client.server)
     }
 }

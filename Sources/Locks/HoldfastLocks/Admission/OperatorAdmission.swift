@@ -2,39 +2,43 @@
 ///
 /// The operator's floor replaces one thing only: a majority of other nodes, which would tell the largest token. The
 /// node must still have forgotten nothing for longer than the maximum TTL. Otherwise two attempts could succeed at
-/// once, one of them with a grant that the node has forgotten.
+/// once, one of them with a grant that the node has forgotten. Without that majority, the operator also vouches that
+/// no earlier server of the node's place still runs. A superseded server returns like one that forgot.
 enum OperatorAdmission {
     enum Verdict: Sendable, Equatable {
         case admit(floor: Int64)
         /// The node is blank, and no client has noted since when.
         case notice
+        case succeed(Succession)
         case tooEarly(Duration)
         case refused(String)
     }
 
     /// - Parameters:
     ///   - highs: The high-water marks of all nodes of the cluster that answer, the node itself included.
-    ///   - otherHighs: The high-water marks of the other nodes that may vote.
     ///   - floor: The operator's floor; nil for none.
     static func judge(
-        _ node: AdmissionRule.Node, cluster: ClusterDescriptor, highs: [Int64], otherHighs: [Int64], floor: Int64?
+        _ node: AdmissionRule.Node, cluster: ClusterDescriptor, highs: [Int64], peers: AdmissionRule.Peers,
+        floor: Int64?
     ) -> Verdict {
         let lowest = max(floor ?? 0, highs.max() ?? 0)
-        switch AdmissionRule.judge(node, cluster: cluster, otherHighs: otherHighs) {
+        switch AdmissionRule.judge(node, cluster: cluster, peers: peers) {
         case .foreign(let reason): return .refused("\(reason); list the nodes as they were initialised")
         case .voting: return .admit(floor: floor == nil ? 0 : lowest)
         case .admit(let ordinary): return .admit(floor: max(ordinary, lowest))
         case .notice: return .notice
+        case .succeed(let step): return .succeed(step)
+        case .superseded: return .succeed(.claim)
         case .wait:
             let needed = AdmissionRule.neededMemory(in: cluster)
-            let remembers = AdmissionRule.memory(of: node) ?? .zero
+            guard let remembers = AdmissionRule.memory(of: node) else { return .notice }
             guard remembers > needed else { return .tooEarly(needed - remembers) }
             guard floor != nil else {
                 return .refused(
-                    "it may have forgotten tokens, and only \(otherHighs.count) other admitted nodes answer: bring "
+                    "it may have forgotten tokens, and only \(peers.highs.count) other admitted nodes answer: bring "
                         + "more back, or give a floor above every token that was issued")
             }
-            return .admit(floor: lowest)
+            return AdmissionRule.hasClaimed(node, known: peers.known) ? .admit(floor: lowest) : .succeed(.claim)
         }
     }
 

@@ -126,13 +126,15 @@ public final class LockCluster: Sendable {
         self.nodeChanges = nodeChanges
         let strand = transport.makeStrand()
         self.strand = strand
+        let view = CurrentView(nodes: configuration.nodes.count)
         let nodes = configuration.nodes.enumerated().map { index, node in
             LockNode(
-                index: index, node, strand: strand, transport: transport, runtime: runtime, changes: nodeChanges)
+                index: index, node, strand: strand, transport: transport, runtime: runtime, view: view,
+                changes: nodeChanges)
         }
         self.nodes = nodes
         rounds = RoundContext(
-            nodes, record: keys.node, shortestHedgeDelay: configuration.shortestHedgeDelay, strand: strand,
+            nodes, view: view, record: keys.node, shortestHedgeDelay: configuration.shortestHedgeDelay, strand: strand,
             runtime: runtime, meters: meters)
         firstRenewals = RoundDeadlines(strand: strand, runtime: runtime)
         let releases = ReleaseChannels(
@@ -176,6 +178,7 @@ public final class LockCluster: Sendable {
             switch node.current {
             case .voting: (node.client.server, true, "voting")
             case .waiting(let reason), .foreign(let reason), .retired(let reason): (node.client.server, false, reason)
+            case .superseded: (node.client.server, false, AdmissionRule.supersededReason)
             case .unknown: (node.client.server, false, node.connectionError?.message ?? "being looked at")
             }
         }
@@ -204,7 +207,8 @@ public final class LockCluster: Sendable {
             switch node.current {
             case .voting: return .granted(FencingToken(rawValue: 0))
             case .unknown: return .noAnswer
-            case .waiting(let reason), .foreign(let reason), .retired(let reason):
+            case .waiting, .superseded, .foreign, .retired:
+                let reason = standings[node.index].reason
                 return .failed(RedisError(.unexpectedReply, .answered, reason, server: node.client.server))
             }
         }

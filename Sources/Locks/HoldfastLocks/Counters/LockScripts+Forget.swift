@@ -14,7 +14,7 @@ extension LockScripts {
     static let forget = RedisScript(
         name: "forget", names: names(with: Level.self) + keysOfLock,
         """
-        \(checkVote)
+        \(checkVoter)
         if redis.call('EXISTS', $key.lock) == 1 then return {$reply.refused, 0} end
         local raised = math.max(floor, tonumber(redis.call('GET', $key.counter) or 0), tonumber($arg.level))
         \(raiseFloor)
@@ -32,7 +32,7 @@ extension LockScripts {
     static let level = RedisScript(
         name: "level", names: names(with: Level.self),
         """
-        \(checkVote)
+        \(checkVoter)
         local raised = math.max(floor, tonumber($arg.level))
         \(raiseFloor)
         return {$reply.done, raised}

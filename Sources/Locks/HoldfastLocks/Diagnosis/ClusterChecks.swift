@@ -27,6 +27,7 @@ struct ClusterChecks {
 
     mutating func run() {
         identity()
+        secondServers()
         size()
         descriptor()
         quorum()
@@ -44,6 +45,18 @@ struct ClusterChecks {
                 .error, .identity, "\(names) are the same server",
                 why: "a majority could then consist of too few servers",
                 remedy: "List every server once, under one name.")
+        }
+    }
+
+    /// Superseded servers that clients have reported. Those in the doctor's own list have findings of their own.
+    private mutating func secondServers() {
+        let reports = Set(facts.compactMap { $0.record?.secondServer }).sorted { $0.text < $1.text }
+        for report in reports where verdicts.indices.contains(report.place) && verdicts[report.place] != .superseded {
+            findings.add(
+                .error, .identity,
+                "node \(report.place) has two servers: clients still reach the superseded one at \(report.address)",
+                why: "its votes no longer count, so these clients tolerate fewer failures",
+                remedy: "Restart them with the address of the new server, and stop the old one.")
         }
     }
 
@@ -126,7 +139,13 @@ struct ClusterChecks {
                 remedy: "Bring nodes back, if possible with their data.")
         }
         guard cluster != nil else { return }
-        let soon = verdicts.count { if case .admit? = $0 { true } else { false } }
+        let soon = verdicts.indices.count { place in
+            switch verdicts[place] {
+            case .admit?: true
+            case .succeed?: waits[place] == nil
+            default: false
+            }
+        }
         let shown = facts.count { $0.record?.descriptor == cluster && $0.record?.index == $0.index }
         if voting + soon >= majority, shown >= majority {
             return findings.add(
@@ -143,7 +162,7 @@ struct ClusterChecks {
         let missing = max(majority - voting - soon, majority - shown)
         let candidates = facts.indices.filter { place in
             switch verdicts[place] {
-            case .wait?, .notice?: true
+            case .wait?, .notice?, .succeed?, .superseded?: true
             default: false
             }
         }.sorted { (waits[$0] ?? .zero, $0) < (waits[$1] ?? .zero, $1) }
@@ -155,7 +174,7 @@ struct ClusterChecks {
         let away = facts.count - answering
         for place in candidates.prefix(missing) {
             // The wait of a node whose loss is noticed only now has not begun yet.
-            let rest = verdicts[place] == .notice ? cluster.map(AdmissionRule.neededMemory) : nil
+            let rest = [.notice, .superseded].contains(verdicts[place]) ? cluster.map(AdmissionRule.neededMemory) : nil
             let wait = (waits[place] ?? rest).map { " --wait \($0.roundedUpSeconds + 1)s" } ?? ""
             findings.add(
                 .error, .quorum, what + ": too few are left to admit the others by themselves",

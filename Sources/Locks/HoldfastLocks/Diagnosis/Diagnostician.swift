@@ -57,6 +57,8 @@ struct Diagnostician {
             case nil, .voting?: nil
             case .admit?: "the next client admits it"
             case .notice?: "it is blank, and no client has noticed it yet"
+            case .succeed?: "it may have forgotten leases, and no client has begun its wait yet"
+            case .superseded?: AdmissionRule.supersededReason
             case .wait(let reason)?, .foreign(let reason)?: reason
             }
         return node

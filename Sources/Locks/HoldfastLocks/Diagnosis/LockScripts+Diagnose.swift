@@ -27,6 +27,7 @@ extension LockScripts {
         try('RPUSH', $key.lock, 'v') try('LRANGE', $key.lock, '0', '0') try('LINDEX', $key.lock, '0')
         try('GET', $key.counter) try('SET', $key.counter, '1') try('INCRBY', $key.counter, '2') try('DEL', $key.counter)
         try('HGET', $key.node, 'f') try('HMGET', $key.node, 'f') try('HSET', $key.node, 'f', 'v') try('DEL', $key.node)
+        try('MGET', $key.node) try('HEXISTS', $key.node, 'f')
         try('PUBLISH', $arg.channel, '') try('INFO', 'server')
         return denied
         """)

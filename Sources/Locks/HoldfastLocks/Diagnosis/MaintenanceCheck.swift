@@ -53,7 +53,12 @@ private struct Observer {
     var suspects: [LockName: Set<String>]?
 
     mutating func look() async -> MaintenanceCheck {
-        var voters = await voters()
+        var (voters, secondServer) = await survey()
+        if let secondServer {
+            return MaintenanceCheck(
+                obstacle: "clients still reach the superseded server of \(NodeName.of(secondServer.place)) at "
+                    + "\(secondServer.address): restart them with the new address")
+        }
         var atRisk: [HeldLock] = []
         if voters.count > quorum.majority {
             let reader = HeldLockReader(clients: clients, keys: keys)
@@ -82,15 +87,19 @@ private struct Observer {
             leasesAtRisk: names)
     }
 
-    private func voters() async -> NodeSet {
+    private func survey() async -> (voters: NodeSet, secondServer: NodeRecord.SecondServer?) {
         let sightings = await clients.onAll { [keys] _, client throws(RedisError) in
             await client.evictionHazard() == nil ? try await NodeSighting(of: client, keys) : nil
         }.map { try? $0.get() }
         let records = sightings.enumerated().compactMap { index, node in node.map { (index, $0.record) } }
         guard let cluster = try? OperatorAdmission.descriptor(in: records, listed: quorum.nodes).get() else {
-            return []
+            return ([], nil)
         }
-        return NodeSet(sightings.indices.filter { sightings[$0]?.votes(in: cluster, at: $0) == true })
+        let known = Membership(knownTo: records.map(\.1), in: cluster)
+        let voters = records.filter { place, record in
+            sightings[place]?.votes(in: cluster, at: place) == true && !known.supersedes(record, at: place)
+        }
+        return (NodeSet(voters.map(\.0)), records.compactMap(\.1.secondServer).first)
     }
 }
 

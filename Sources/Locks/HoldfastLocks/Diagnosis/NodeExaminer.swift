@@ -111,10 +111,7 @@ struct NodeExaminer: Sendable {
 
     private func readRecord(_ facts: inout NodeFacts) async throws(RedisError) {
         do throws(RedisError) {
-            let reply = try await client.send(NodeRecord.query(keys).idempotent)
-            guard let record = NodeRecord(reply) else {
-                throw RedisError(.server, .answered, "HMGET was answered with \(reply)", server: client.server)
-            }
+            let record = try await NodeRecord.read(client, keys)
             facts.record = record
             facts.isRecordDamaged = record.isDamaged
         } catch  where error.code == .server && !error.isPassing {

@@ -1,5 +1,6 @@
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// Judges one node's record and keys. The same facts give the same findings.
 struct RecordChecks {
@@ -7,8 +8,7 @@ struct RecordChecks {
     let keys: LockKeys
     /// The descriptor that most nodes show.
     let cluster: ClusterDescriptor?
-    /// See ``AdmissionRule/marks(for:among:in:)``.
-    let otherHighs: [Int64]
+    let peers: AdmissionRule.Peers
     private(set) var findings: Findings
     /// The verdict of the admission rule; nil if there are not enough facts.
     private(set) var verdict: AdmissionRule.Verdict?
@@ -18,10 +18,10 @@ struct RecordChecks {
         self.facts = facts
         self.keys = keys
         self.cluster = cluster
-        otherHighs =
+        peers =
             if let node = facts.forAdmission, let cluster {
-                AdmissionRule.marks(for: node, among: nodes, in: cluster)
-            } else { [] }
+                AdmissionRule.peers(of: node, among: nodes, in: cluster)
+            } else { AdmissionRule.Peers() }
         findings = Findings(node: facts.index)
     }
 
@@ -102,7 +102,7 @@ struct RecordChecks {
                 why: "a node that evicts keys forgets locks and tokens", remedy: "See the finding about eviction.")
         }
         guard let node = facts.forAdmission, let cluster else { return }
-        let verdict = AdmissionRule.judge(node, cluster: cluster, otherHighs: otherHighs)
+        let verdict = AdmissionRule.judge(node, cluster: cluster, peers: peers)
         self.verdict = verdict
         switch verdict {
         case .voting: findings.ok(.admission, "votes")
@@ -116,6 +116,18 @@ struct RecordChecks {
                 .warning, .admission, "it is blank, and no client has noticed it yet",
                 why: "only then its wait of \(AdmissionRule.neededMemory(in: cluster).roundedUpSeconds) s begins",
                 remedy: "Nothing, if clients run.")
+        case .succeed:
+            findings.add(
+                .warning, .admission, "it may have forgotten leases, and no client has begun its wait yet",
+                why: "it does not vote, so the cluster tolerates fewer failures", remedy: "Nothing, if clients run.")
+        case .superseded:
+            findings.add(
+                .error, .identity, "node \(facts.index) has two servers, and another one has superseded this one",
+                why: "its votes no longer count, so clients that reach it tolerate fewer failures",
+                remedy: "Give all clients the address of the other server, and stop this one. If the other one is "
+                    + "gone, admit this one again.",
+                command: "holdfast cluster admit --node \(facts.index) --wait "
+                    + "\(AdmissionRule.neededMemory(in: cluster).roundedUpSeconds + 2)s")
         case .wait(let reason):
             let left = waits.map { ", \($0.roundedUpSeconds) s from now" } ?? ""
             findings.add(
@@ -126,20 +138,20 @@ struct RecordChecks {
 
     /// How long the node must still wait; nil if it need not wait.
     var waits: Duration? {
-        guard case .wait? = verdict, let cluster, let node = facts.forAdmission,
-            let memory = AdmissionRule.memory(of: node)
-        else { return nil }
+        guard let cluster, let node = facts.forAdmission, var memory = AdmissionRule.memory(of: node) else {
+            return nil
+        }
+        switch verdict {
+        case .wait?: break
+        case .succeed?: memory = min(memory, peers.silence)
+        default: return nil
+        }
         let needed = AdmissionRule.neededMemory(in: cluster)
         return memory > needed ? nil : needed - memory
     }
 
     /// Whether the node is admitted when it has waited, if the other nodes stay as they are.
-    var onlyWaits: Bool {
-        guard let waits, let cluster, var node = facts.forAdmission else { return false }
-        node.uptime += waits + .seconds(1)
-        if case .admit = AdmissionRule.judge(node, cluster: cluster, otherHighs: otherHighs) { return true }
-        return false
-    }
+    var onlyWaits: Bool { waits != nil && peers.highs.count >= Quorum(nodes: cluster?.nodes ?? 1).majority }
 
     private mutating func keysFound() {
         if let failure = facts.censusFailure {

@@ -53,11 +53,12 @@ extension LockScripts {
         local reservation = redis.pcall('HMGET', $key.reservation(lock), $list(reservation: $reservationField.owner, $
           $reservationField.token, $reservationField.run))
         local function handOver()
-            \(checkVote)
+            \(checkVoter)
             local ticket, token = redis.call('ZRANGE', $key.line(lock), '0', '0')[1], $reservation.token + 0
             if not ticket or token <= floor then return end
             \(readStandingRequest)
-        if $request.isFresh and $request.run == $runID then
+        if $request.isFresh and $withoutView($request.run) == $runID then
+                \(checkView(of: "$request.run"))
                 -- The disk must have this, because versions outlive a restart.
                 $dropVersion(lock, $request.owner)
                 if left <= longest and left <= redis.call('PTTL', lock) then redis.set_repl(redis.REPL_NONE) end

@@ -12,7 +12,8 @@ extension LockCluster {
                 guard (try? await runtime.sleep(for: .milliseconds(2))) != nil else { return error }
             }
             switch node.current {
-            case .retired(let reason), .foreign(let reason):
+            case .retired, .foreign, .superseded:
+                let reason = standings[node.index].reason
                 outcomes[node.index] = .failed(RedisError(.server, .answered, reason, server: node.client.server))
             case .unknown, .voting, .waiting: break
             }

@@ -4,7 +4,8 @@ package import HoldfastRuntime
 /// Moves locks to other lock nodes, or to the store, while the system runs. Old nodes may be among the new ones.
 ///
 /// The old nodes are retired, their leases run out, and the new ones begin above every token so far. Nobody gets a lock
-/// in between. An interrupted move can be repeated.
+/// in between. An interrupted move can be repeated. Until it has recorded its ``Successor``, a move to other nodes can
+/// take over.
 package struct LockMove: Sendable {
     package enum Step: Sendable {
         case retired(Int, of: Int)
@@ -45,12 +46,7 @@ package struct LockMove: Sendable {
         try target.validate()
         if let source { try LockClusterConfiguration(nodes: source).validate() }
         let recorded = try await store?.recordedCluster()
-        // The store records no password, and that of the new nodes goes to no other server.
-        let from: [RedisConfiguration] =
-            source
-            ?? recorded?.addresses.map { address in
-                target.nodes.first { $0.address == address } ?? RedisConfiguration(address: address)
-            } ?? []
+        let from: [RedisConfiguration] = source ?? recorded?.addresses.map(configuration) ?? []
         let to: [RedisConfiguration] = target.isStore ? [] : target.nodes
         let old = OldNodes(
             clients: NodeClients(LockClusterConfiguration(nodes: from).nodes, transport: transport, runtime: runtime),
@@ -59,7 +55,7 @@ package struct LockMove: Sendable {
             clients: NodeClients(to.map(\.patient), transport: transport, runtime: runtime),
             addresses: to.map(\.address), keys: keys, runtime: runtime)
         let outcome: Result<Int64?, any Error>
-        do { outcome = .success(try await move(old, new, recorded: recorded?.id, progress)) } catch {
+        do { outcome = .success(try await move(old, new, recorded: recorded, progress)) } catch {
             outcome = .failure(error)
         }
         await old.clients.close()
@@ -67,35 +63,51 @@ package struct LockMove: Sendable {
         return try outcome.get()
     }
 
+    /// The store records no password, and that of the listed nodes goes to no other server.
+    private func configuration(of address: RedisAddress) -> RedisConfiguration {
+        (target.nodes + (source ?? [])).first { $0.address == address } ?? RedisConfiguration(address: address)
+    }
+
     private func move(
-        _ old: OldNodes, _ new: NewNodes, recorded: String?, _ progress: (Step) -> Void
+        _ old: OldNodes, _ new: NewNodes, recorded: Successor?, _ progress: (Step) -> Void
     ) async throws -> Int64? {
         let (leaving, coming) = (await old.survey(), try await new.survey())
-        let plan = try MovePlan(from: leaving, to: coming, recorded: recorded)
+        let plan = try MovePlan(from: leaving, to: coming, recorded: recorded?.id)
+        let ofStore = try await store?.successor()
+        let earlier = plan.retirable.compactMap { leaving[$0].record?.successor } + [ofStore].compactMap(\.self)
+        let (cluster, isNew) = nextCluster(plan, coming, earlier: earlier)
+        let successor = Successor(id: cluster?.id ?? ChoiceWord.store.rawValue, servers: target.servers)
+
         // Before anything changes, so that a refused move stops no lock.
-        try require(plan.retirable.union(plan.joined), of: leaving, hasBegun: false)
-        let inherited: Duration? = plan.reusesNodes ? plan.old?.maximumTTL : nil
-        let cluster: ClusterDescriptor? =
-            target.isStore
-            ? nil
-            : plan.new
-                ?? ClusterDescriptor(
-                    id: runtime.randomHex(bytes: 16), nodes: coming.count, maximumTTL: inherited ?? Self.usualMaximumTTL
-                )
-        let choice: String = cluster?.id ?? ChoiceWord.store.rawValue
-        let begun = try await store?.begin(to: choice, shortestWait: target.usualTTL)
+        var rivals = earlier.filter { $0.id != successor.id }
+        let free = NodeSet(
+            plan.representatives(among: leaving).filter { place in
+                oldNodesAreGone || leaving[place].record?.successor.map { $0.id == successor.id } ?? true
+            })
+        if !oldNodesAreGone, let rival = rivals.first(where: { $0 == ofStore }) ?? rivals.first,
+            rival == ofStore || free.union(plan.joined).count < old.needed
+        {
+            throw rival.refusal
+        }
+        try require(free.union(plan.joined), of: leaving, hasBegun: false)
+        if let recorded, plan.old == nil, recorded.id != successor.id { rivals.append(recorded) }
+        let overruled = oldNodesAreGone ? try await requireGone(rivals) : []
+        if !plan.isFinished { try await new.prepare(coming, for: isNew ? cluster : nil) }
+        let begun = try await store?.begin(to: successor.id, shortestWait: target.usualTTL)
         if begun == nil, plan.isFinished { return nil }
 
         var retired: NodeSet = []
         if let former = plan.old {
-            retired = await old.retire(plan.retirable, from: former, advice: advice)
-            try require(retired.union(plan.joined), of: await old.survey(), hasBegun: true)
-            progress(.retired(retired.union(plan.joined).count, of: leaving.count))
+            let stopped = await old.retire(plan.retirable, from: former, advice: advice)
+            // Only now do the nodes record no further server.
+            let survey = await old.survey()
+            retired = NodeSet(plan.representatives(among: survey).filter(stopped.contains))
+            try require(retired.union(plan.joined), of: survey, hasBegun: true)
+            progress(.retired(stopped.union(plan.joined).count, of: leaving.count))
         }
-        // The store may have granted locks itself, and a node that joins a cluster late may have forgotten its leases.
-        var unseen: [Duration] = recorded == nil ? [begun?.longest].compactMap(\.self) : []
-        if let cluster, plan.isPartlyJoined { unseen.append(cluster.maximumTTL) }
-        let end = runtime.now.advanced(by: unseen.max().map(AdmissionRule.neededMemory(forLeasesOf:)) ?? .zero)
+        // The store may have granted locks itself.
+        let unseen: Duration? = recorded == nil ? begun?.longest : nil
+        let end = runtime.now.advanced(by: unseen.map(AdmissionRule.neededMemory(forLeasesOf:)) ?? .zero)
         if !leaving.isEmpty {
             let longest = plan.old?.maximumTTL ?? begun?.longest ?? plan.new?.maximumTTL ?? Self.usualMaximumTTL
             // A node that was not retired goes on granting until its clients hear of the move from the store.
@@ -111,12 +123,59 @@ package struct LockMove: Sendable {
         let marks: [Int64] = await old.survey().compactMap(\.record?.high) + [begun?.high ?? 0]
         let floor: Int64 = max(marks.max() ?? 0, try await clockFloor(of: store?.client ?? new.clients.all[0]))
         try await copyClaims(from: retired.map { old.clients.all[$0] }, to: new.clients.all)
-        if let cluster { try await new.activate(as: cluster, surveyed: coming, floor: floor) }
+        try await new.requireUnchanged(since: coming)
+        if let former = plan.old {
+            let asked = NodeSet(retired.filter(free.contains))
+            let agreed = await old.record(successor, at: asked, of: former, overruled: overruled)
+            // With the operator's word, the nodes that answer decide alone.
+            guard agreed.union(plan.joined).count >= (oldNodesAreGone ? asked.count : old.needed) else {
+                throw LockError.invalid("another move was faster, or an old node has stopped answering: run it again")
+            }
+        }
+        if let cluster {
+            if begun != nil { try await store?.record(successor, overruled: overruled) }
+            try await new.activate(as: cluster, surveyed: coming, floor: floor)
+        }
         if begun != nil {
             try await store?.finish(
-                with: choice, servers: target.servers, longest: cluster?.aftermath ?? target.usualTTL)
+                with: successor.id, servers: target.servers, longest: cluster?.aftermath ?? target.usualTTL)
         }
         return floor
+    }
+
+    /// The cluster that the new nodes have, or that an interrupted move has chosen for them, or else a new one.
+    /// - Returns: No cluster if the locks go to the store.
+    private func nextCluster(
+        _ plan: MovePlan, _ coming: NewNodes.Survey, earlier: [Successor]
+    ) -> (cluster: ClusterDescriptor?, isNew: Bool) {
+        guard !target.isStore, plan.new == nil else { return (plan.new, false) }
+        let inherited: Duration? = plan.reusesNodes ? plan.old?.maximumTTL : nil
+        func cluster(_ id: String) -> ClusterDescriptor {
+            ClusterDescriptor(id: id, nodes: coming.count, maximumTTL: inherited ?? Self.usualMaximumTTL)
+        }
+        let chosen = earlier.map { cluster($0.id) }.first { NewNodes.areInvited(coming, to: $0) }
+        return (chosen ?? cluster(runtime.randomHex(bytes: 16)), chosen == nil)
+    }
+
+    /// Checks the operator's word as far as possible: no server of these clusters answers as one of its nodes.
+    /// - Returns: Their ids.
+    private func requireGone(_ clusters: [Successor]) async throws(LockError) -> Set<String> {
+        for cluster in Set(clusters) {
+            let nodes = LockClusterConfiguration(nodes: cluster.addresses.map(configuration)).nodes
+            let clients = NodeClients(nodes, transport: transport, runtime: runtime)
+            let records = await clients.onAll { [keys] _, client throws(RedisError) in
+                try await NodeRecord.read(client, keys)
+            }
+            await clients.close()
+            let answers = records.contains { result in
+                switch result {
+                case .success(let record): record.clusterID == cluster.id
+                case .failure(let error): error.code == .handshakeRefused || error.code == .server
+                }
+            }
+            if answers || cluster.isStore { throw cluster.refusal }
+        }
+        return Set(clusters.map(\.id))
     }
 
     private static let usualMaximumTTL: Duration = .seconds(60)
@@ -134,7 +193,9 @@ package struct LockMove: Sendable {
         let reasons = nodes.indices.filter { !stopped.contains($0) }.map { place in
             switch nodes[place].sighting {
             case .failure(let error): "\(nodes[place].address): \(error.message)"
-            case .success: "\(nodes[place].address): " + (hasBegun ? "it refuses" : "its record does not fit this list")
+            case .success:
+                "\(nodes[place].address): "
+                    + (hasBegun ? "it refuses" : "it is empty or superseded, or its record does not fit this list")
             }
         }
         throw .invalid(

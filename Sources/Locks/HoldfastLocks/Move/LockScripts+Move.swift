@@ -2,6 +2,22 @@ import HoldfastRedis
 
 /// The steps of a ``LockMove`` at the old and the new lock nodes. `docs/model/move.pml` checks them.
 extension LockScripts {
+    enum Invite: String, ScriptParameter { case invitation }
+
+    /// Leaves an ``Invitation`` on a new node. It changes nothing else, so the node may be one of the old ones.
+    ///
+    /// KEYS: node.
+    /// ARGV: the invitation.
+    /// Returns: the server's run id.
+    /// Atomic: the invitations of two moves are both kept.
+    static let invite: RedisScript = RedisScript(
+        name: "invite", needsRunID: true, names: names(with: Invite.self) + keysOfNode,
+        """
+        local earlier = redis.call('HGET', $key.node, $nodeField.invitations) or ''
+        redis.call('HSET', $key.node, $nodeField.invitations, earlier .. ' ' .. $arg.invitation)
+        return string.match(redis.call('INFO', 'server'), 'run_id:(%x+)')
+        """)
+
     enum Retire: String, ScriptParameter { case run, cluster, nodes, index, maximumTTL, advice }
 
     /// Takes a node out of its cluster for good. Releases still work, and the high-water mark stays.
@@ -31,19 +47,46 @@ extension LockScripts {
         return 1
         """)
 
-    /// Makes a node that is retired, or has never voted, a voter of the new cluster. It never votes there below the
-    /// floor, as it would between the two phases of an initialisation.
+    enum NameSuccessor: String, ScriptParameter { case field, value, successor }
+
+    /// Records the ``Successor``, unless another one is recorded.
+    ///
+    /// KEYS: node, or a store's choice.
+    /// ARGV: a field of that hash, the value that it must have, the successor, the ids of those that it may replace.
+    /// Returns: 1 recorded; 0 the field has another value, or another successor is recorded.
+    /// Atomic: of two moves only one gets its successor recorded.
+    static let nameSuccessor: RedisScript = RedisScript(
+        name: "successor", names: names(with: NameSuccessor.self) + keysOfNode,
+        """
+        if redis.call('HGET', $key.node, $arg.field) ~= $arg.value then return 0 end
+        local earlier = redis.call('HGET', $key.node, $nodeField.successor)
+        local isFree = not earlier
+        for place = $#arg.rest, #ARGV do isFree = isFree or string.match(earlier, '^%S*') == ARGV[place] end
+        if not isFree then return 0 end
+        redis.call('HSET', $key.node, $nodeField.successor, $arg.successor)
+        return 1
+        """)
+
+    /// Makes an invited node that is retired, or has never voted, a voter of the new cluster. It never votes there
+    /// below the floor, as it would between the two phases of an initialisation. A retired node without an invitation
+    /// becomes blank, so that clients admit it like any other replacement.
     ///
     /// KEYS: node.
     /// ARGV: those of ``admit``.
-    /// Returns: 1 it votes; 0 it belongs to a cluster, or is another incarnation.
-    /// Atomic: of two moves only one gets the node.
+    /// Returns: 1 it votes; 2 it has no invitation; 0 it belongs to a cluster, or is another incarnation.
+    /// Atomic: of two moves only one gets the node, and an invitation is used once.
     static let join: RedisScript = RedisScript(
         name: "join", needsRunID: true, names: names(with: Admit.self) + keysOfNode,
         """
         if string.match(redis.call('INFO', 'server'), 'run_id:(%x+)') ~= $arg.run then return 0 end
-        local node = redis.call('HMGET', $key.node, $list(node: $nodeField.vote, $nodeField.retired))
+        local node = redis.call('HMGET', $key.node, $list(node: $nodeField.vote, $nodeField.retired, $
+          $nodeField.invitations))
         if $node.vote and not $node.retired then return 0 end
+        local invitation = table.concat({$arg.cluster, $arg.nodes, $arg.index, $arg.run}, '/')
+        if not string.find($node.invitations or '', invitation, 1, true) then
+            if $node.retired then redis.call('DEL', $key.node, $key.members, $key.epoch) end
+            return 2
+        end
         local stored = $node.vote
         \(writeAdmission)
         redis.call('DEL', $key.epoch)

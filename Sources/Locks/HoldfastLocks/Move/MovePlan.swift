@@ -19,8 +19,6 @@ struct MovePlan: Sendable {
     private(set) var joined: NodeSet = []
     /// The cluster that some of the new nodes belong to already.
     private(set) var new: ClusterDescriptor?
-    /// Whether other new nodes do not. They may have forgotten leases of that cluster.
-    private(set) var isPartlyJoined: Bool = false
     /// Whether the nodes show that nothing is left to do for them.
     private(set) var isFinished: Bool = false
     /// Whether an old node is among the new ones.
@@ -39,16 +37,24 @@ struct MovePlan: Sendable {
             isSameCluster = members == old.nodes || members > 0 && oldNodes.map(\.address) == newNodes.map(\.address)
         }
         if isSameCluster { (old, new) = (nil, old) }
+        var strangers: [String] = []
         let newRuns = Set(newNodes.map(\.sighting.runID))
         for (place, node) in oldNodes.enumerated() {
             guard let sighting = try? node.sighting.get() else { continue }
-            let id = sighting.record.retirement?.cluster ?? sighting.record.descriptor?.id
+            let id = sighting.record.clusterID
             if let old, id == nil || id == old.id {
                 retirable.insert(place)
                 reusesNodes = reusesNodes || newRuns.contains(sighting.runID)
             } else if id != nil, newRuns.contains(sighting.runID) {
                 joined.insert(place)
+            } else if let id {
+                strangers.append(id)
             }
+        }
+        if let id = strangers.first, strangers.count >= Self.needed(of: oldNodes.count) {
+            throw .invalid(
+                "the list of old nodes is outdated, or the store works with others: most of them belong to the lock "
+                    + "cluster \(id). Name the present nodes in --from. Nothing was changed")
         }
         let retiring = Set(retirable.compactMap { try? oldNodes[$0].sighting.get().runID })
         for (place, node) in newNodes.enumerated() {
@@ -64,7 +70,6 @@ struct MovePlan: Sendable {
             new = own
         }
         let members = newNodes.map(\.sighting.record).filter { new != nil && $0.descriptor == new }
-        isPartlyJoined = !members.isEmpty && members.count < newNodes.count
         let left = retirable.compactMap { oldNodes[$0].record }
         let high = left.map(\.high).max() ?? 0
         isFinished =
@@ -73,8 +78,20 @@ struct MovePlan: Sendable {
                 && left.allSatisfy { $0.retirement != nil }
     }
 
-    /// How many old nodes must stop voting, so that the others are no quorum.
-    static func needed(of nodes: Int) -> Int { nodes == 0 ? 0 : Quorum(nodes: nodes).tolerated + 1 }
+    /// How many old nodes must stop voting. The others are no quorum then, and cannot agree on another successor.
+    static func needed(of nodes: Int) -> Int { nodes == 0 ? 0 : Quorum(nodes: nodes).majority }
+
+    /// The old nodes that speak for their places. An empty server or a superseded one does not: another server of its
+    /// place may go on voting, or may have recorded another successor.
+    func representatives(among nodes: [Node]) -> NodeSet {
+        guard let old else { return [] }
+        let known = Membership(knownTo: nodes.compactMap(\.record), in: old)
+        return NodeSet(
+            retirable.filter { place in
+                guard let record = nodes[place].record, record.clusterID == old.id else { return false }
+                return record.hasVoted && !known.supersedes(record, at: place)
+            })
+    }
 
     private static func cluster(of nodes: [Node], recorded: String?) throws(LockError) -> ClusterDescriptor? {
         let runs = nodes.compactMap { try? $0.sighting.get().runID }

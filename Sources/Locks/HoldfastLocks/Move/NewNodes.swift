@@ -17,9 +17,38 @@ struct NewNodes: Sendable {
         return Array(zip(addresses, seen))
     }
 
+    /// Whether so many nodes are invited to the cluster that it can begin.
+    static func areInvited(_ surveyed: Survey, to cluster: ClusterDescriptor) -> Bool {
+        let invited = surveyed.enumerated().count { place, node in
+            node.sighting.record.invitations.contains(Invitation(to: cluster, place: place, runID: node.sighting.runID))
+        }
+        return invited >= Quorum(nodes: cluster.nodes).majority
+    }
+
+    /// Tries a writing script on each node, so that a node which could not vote stops the move before it stops a lock.
+    /// - Parameter cluster: The cluster to invite the nodes to; nil if it has its nodes already.
+    func prepare(_ surveyed: Survey, for cluster: ClusterDescriptor?) async throws(LockError) {
+        for (place, client) in clients.all.enumerated() {
+            do throws(RedisError) {
+                try await client.run(LockScripts.trialWrite, keys: ["\(keys.prefix)doctor"])
+                guard let cluster else { continue }
+                let invitation = Invitation(to: cluster, place: place, runID: surveyed[place].sighting.runID)
+                try await client.run(LockScripts.invite, keys: [keys.node], arguments: [RedisArgument(invitation.text)])
+            } catch {
+                throw .invalid("\(addresses[place]) refuses a writing script (\(error.message)). No node was retired")
+            }
+        }
+    }
+
+    /// Refuses to go on if a node was restarted during the wait, because its invitation is void.
+    func requireUnchanged(since surveyed: Survey) async throws(LockError) {
+        for (before, now) in zip(surveyed, try await survey()) where before.sighting.runID != now.sighting.runID {
+            throw .invalid("\(now.address) was restarted during the move: run it again")
+        }
+    }
+
     /// Lets the nodes issue tokens above the floor. They join one after the other, so the first one decides between two
     /// moves that run at once.
-    /// - Parameter surveyed: The nodes before the wait. One that was restarted since may have forgotten leases.
     func activate(as cluster: ClusterDescriptor, surveyed: Survey, floor: Int64) async throws {
         var silent: [RedisAddress] = []
         for (place, client) in clients.all.enumerated() {
@@ -34,7 +63,10 @@ struct NewNodes: Sendable {
                 record: NodeRecord(), index: place, runID: before.runID, uptime: .zero,
                 syncsEveryWrite: await client.syncsEveryWrite(), ownName: await client.ownName())
             let arguments = LockScripts.admitArguments(node, cluster, floor: floor)
-            guard try await client.run(LockScripts.join, keys: [keys.node], arguments: arguments).integer == 1 else {
+            switch try await client.run(LockScripts.join, keys: [keys.node], arguments: arguments).integer {
+            case 1: break
+            case 2: silent.append(address)
+            default:
                 throw LockError.invalid("\(address) was restarted or joined a cluster during the move: run it again")
             }
         }

@@ -36,6 +36,23 @@ struct OldNodes: Sendable {
         return NodeSet(places.filter { (try? results[$0].get()) == true })
     }
 
+    /// Tells the retired nodes their successor. It goes in order and stops at a refusal, so that of two moves at the
+    /// same time one gets all nodes.
+    /// - Returns: The places of the nodes that have recorded it.
+    func record(
+        _ successor: Successor, at places: NodeSet, of cluster: ClusterDescriptor, overruled: Set<String>
+    ) async -> NodeSet {
+        var recorded = NodeSet()
+        for place in places {
+            let isRecorded = try? await successor.record(
+                in: keys.node, of: clients.all[place], if: NodeField.retired.rawValue, is: cluster.id,
+                overruled: overruled)
+            if isRecorded == false { break }
+            if isRecorded == true { recorded.insert(place) }
+        }
+        return recorded
+    }
+
     /// Returns when no lease of the old cluster is valid any more.
     ///
     /// Each lease is on a quorum, and so on one of any ``needed`` nodes. So it suffices that as many retired nodes hold

@@ -6,16 +6,16 @@ struct StoreMove: Sendable {
     let client: RedisClient
     private let keys: LockKeys
     /// Tells this move from another one.
-    private let name: RedisArgument
+    private let name: String
 
     init(_ client: RedisClient, prefix: String) {
         self.client = client
         keys = LockKeys(prefix: client.configuration.key(prefix))
-        name = RedisArgument(client.runtime.randomHex(bytes: 8))
+        name = client.runtime.randomHex(bytes: 8)
     }
 
     /// The lock cluster that the store works with, or did before a move began; nil for none, or for the store itself.
-    func recordedCluster() async throws(RedisError) -> (id: String, addresses: [RedisAddress])? {
+    func recordedCluster() async throws(RedisError) -> Successor? {
         let fields: [ChoiceField] = [.nodes, .former, .servers]
         let command = RedisCommand("HMGET", arguments: [keys.choice] + fields.map(\.argument))
         let values = try await client.send(command.idempotent).array?.map(\.text) ?? []
@@ -24,8 +24,23 @@ struct StoreMove: Sendable {
         else { return nil }
         let own = try await NodeRecord.read(client, keys).descriptor
         if own?.id == id, own?.nodes == 1 { return nil }
-        return (id, (values[2] ?? "").split(separator: ", ").map(RedisAddress.init(described:)))
+        return Successor(id: id, servers: values[2] ?? "")
     }
+
+    /// The cluster that an unfinished move may have started.
+    func successor() async throws(RedisError) -> Successor? {
+        let command = RedisCommand("HGET", keys.choice, RedisArgument(NodeField.successor.rawValue))
+        return try await client.send(command.idempotent).text.map(Successor.init(text:))
+    }
+
+    func record(_ successor: Successor, overruled: Set<String>) async throws {
+        let isRecorded = try await successor.record(
+            in: keys.choice, of: client, if: ChoiceField.move.rawValue, is: name, overruled: overruled)
+        guard isRecorded else { throw Self.overtaken }
+    }
+
+    private static let overtaken = LockError.invalid(
+        "the store has lost data during the move, or another move has begun: run it again")
 
     /// Ends the store's grants, and tells the clients that watch its choice.
     /// - Returns: The longest lease that can be out, and the store's high-water mark; nil if that is its choice.
@@ -34,7 +49,7 @@ struct StoreMove: Sendable {
         let arguments = LockScripts.BeginMove.arguments {
             switch $0 {
             case .choice: RedisArgument(choice)
-            case .move: name
+            case .move: RedisArgument(name)
             case .shortestWait: RedisArgument(shortestWait.milliseconds)
             }
         }
@@ -47,29 +62,15 @@ struct StoreMove: Sendable {
         let arguments = LockScripts.FinishMove.arguments {
             switch $0 {
             case .choice: RedisArgument(choice)
-            case .move: name
+            case .move: RedisArgument(name)
             case .servers: RedisArgument(servers)
             case .longest: RedisArgument(longest.milliseconds)
             }
         }
-        guard try await call(LockScripts.finishMove, arguments).integer == 1 else {
-            throw LockError.invalid("the store has lost data during the move, or another move has begun: run it again")
-        }
+        guard try await call(LockScripts.finishMove, arguments).integer == 1 else { throw Self.overtaken }
     }
 
     private func call(_ script: RedisScript, _ arguments: [RedisArgument]) async throws(RedisError) -> RedisReply {
         try await client.run(script, keys: [keys.choice, keys.node], arguments: arguments)
-    }
-}
-
-extension RedisAddress {
-    /// Reads a `description`.
-    fileprivate init(described text: Substring) {
-        guard !text.contains("/"), let colon = text.lastIndex(of: ":"), let port = Int(text[colon...].dropFirst())
-        else {
-            self = .unix(path: String(text))
-            return
-        }
-        self = .tcp(host: text[..<colon].filter { $0 != "[" && $0 != "]" }, port: port)
     }
 }

@@ -7,10 +7,12 @@ final class LockNode: Sendable {
     enum Standing: Sendable, Equatable {
         /// Not checked since the connection was made.
         case unknown
-        /// This incarnation is admitted, and its descriptor fits. `encoded` is the run id as an encoded argument.
-        case voting(runID: String, encoded: [UInt8])
+        /// This incarnation is admitted, and its descriptor fits.
+        case voting(VoterView.Voter)
         /// The node may not vote yet, for this reason.
         case waiting(String)
+        /// A later server has its place.
+        case superseded
         /// The node belongs to another cluster or another place, and is never used.
         case foreign(String)
         /// The locks have moved, and this is the advice. The node may yet join the cluster that this client lists.
@@ -18,9 +20,7 @@ final class LockNode: Sendable {
 
         var isRetired: Bool { if case .retired = self { true } else { false } }
 
-        static func voting(runID: String) -> Standing {
-            .voting(runID: runID, encoded: RedisCommand.encodeArgument(RedisArgument(runID)))
-        }
+        var voter: VoterView.Voter? { if case .voting(let voter) = self { voter } else { nil } }
     }
 
     let index: Int
@@ -30,37 +30,49 @@ final class LockNode: Sendable {
     private let changes: AsyncStream<Void>.Continuation
     private let slowUntil = Mutex<Instant?>(nil)
 
-    private final class Shared: Sendable { let value = Mutex(Standing.unknown) }
+    private final class Shared: Sendable {
+        let value = Mutex(Standing.unknown)
+        private let view: CurrentView
+        private let place: Int
+
+        init(_ view: CurrentView, place: Int) {
+            self.view = view
+            self.place = place
+        }
+
+        func set(_ standing: Standing) {
+            value.withLock { value in
+                value = standing
+                view.set(standing.voter, at: place)
+            }
+        }
+    }
 
     /// - Parameter changes: Wakes the ``NodeAdmitter``, which then checks the node.
     init(
         index: Int, _ configuration: RedisConfiguration, strand: any Strand, transport: any ByteTransport,
-        runtime: any Runtime, changes: AsyncStream<Void>.Continuation
+        runtime: any Runtime, view: CurrentView, changes: AsyncStream<Void>.Continuation
     ) {
         self.index = index
         self.changes = changes
-        let shared = Shared()
+        let shared = Shared(view, place: index)
         standing = shared
         client = RedisClient(
             configuration, scripts: LockScripts.all, transport: transport, runtime: runtime, strand: strand,
             observe: { event in
                 if case .attemptFailed = event { return }
-                shared.value.withLock { $0 = .unknown }
+                shared.set(.unknown)
                 changes.yield()
             })
     }
 
     var current: Standing { standing.value.withLock { $0 } }
 
-    /// The run id to send with requests, as text and as an encoded argument; nil if the node may not vote.
-    var votingRunID: (text: String, encoded: [UInt8])? {
-        standing.value.withLock { if case .voting(let runID, let encoded) = $0 { (runID, encoded) } else { nil } }
-    }
+    /// Nil if the node may not vote.
+    var votingRunID: String? { current.voter?.runID }
 
-    /// The same of the incarnation to which the client is connected, whether or not it may vote.
-    var presentRunID: (text: String, encoded: [UInt8])? {
-        (try? client.serverInfo().runID).map { ($0, RedisCommand.encodeArgument(RedisArgument($0))) }
-    }
+    /// The run id of the incarnation to which the client is connected, whether or not it may vote.
+    var presentRunID: String? { try? client.serverInfo().runID }
 
     private var isVoting: Bool { standing.value.withLock { if case .voting = $0 { true } else { false } } }
 
@@ -77,7 +89,7 @@ final class LockNode: Sendable {
     /// The node has answered that it may not vote, although this client thought so. It is not used until it was checked
     /// again.
     func requestCheck() {
-        standing.value.withLock { $0 = .unknown }
+        standing.set(.unknown)
         wakeAdmitter()
     }
 
@@ -101,7 +113,7 @@ final class LockNode: Sendable {
     func settle(_ judged: Standing, runID: String) {
         func isPresent() -> Bool { (try? client.serverInfo().runID) == runID }
         guard isPresent() else { return }
-        standing.value.withLock { $0 = judged }
+        standing.set(judged)
         // The connection may have changed in between, and its event may have come before the judgement was recorded.
         if !isPresent() { requestCheck() }
     }

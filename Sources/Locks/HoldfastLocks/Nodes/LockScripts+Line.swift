@@ -120,7 +120,8 @@ extension LockScripts {
         // The channel on which the ticket's client is woken.
         "turnChannel": "string.match(@1, '^.([^\\t]*)')",
         // The NodeGrant of `token` for the standing `request` of `ticket`.
-        "grantMessage": "string.format('%s\\n%s\\n%d\\n%s', ticket, $request.owner, token, $request.run)",
+        "grantMessage":
+            "string.format('%s\\n%s\\n%d\\n%s', ticket, $request.owner, token, $withoutView($request.run))",
         // A standing `request` that has used up half of its time is left alone.
         "request.isFresh": "request and left * 2 > $request.ttl + 0",
     ])

@@ -35,6 +35,7 @@ extension LockScripts {
         local mayHaveLine, semaphore = redis.pcall('EXISTS', $key.anyLine) == 1, nil
         local function read()
             \(readVote)
+            \(checkView(of: "$runAndView"))
         end
         local function errorReply(problem)
             if type(problem) == 'table' then return problem end
@@ -45,7 +46,7 @@ extension LockScripts {
             refusal = vote
         elseif vote and $runID ~= '' and $vote.voter == $runID then
             local isRead, problem = pcall(read)
-            refusal = not isRead and errorReply(problem) or nil
+            refusal = not isRead and errorReply(problem) or problem
             if $vote.isOfStore and $hasForgotten then refusal = {$reply.mayNotVote, 0} end
         end
         local function grant(key, argument)

@@ -14,18 +14,20 @@ package import HoldfastRedis
 /// The high-water mark is written in advance, in steps of 1024, so that only few grants have to write it. A floor that
 /// is copied from it may be higher than necessary, which is safe.
 ///
+/// The run id with which a request ends is followed by its ``VoterView``. Each step that needs a vote answers
+/// {-8, place} if the node knows that the server in that place of the view is superseded.
+///
 /// The usual answer is a single integer, which stands for {1, integer}. Creating an array costs the node as much as a
 /// small command.
 package enum LockScripts {
     static let all =
-        exclusive + shared + line + nextToken + repair + [vacant, keep, withdraw] + admission + versions + [
-            admitStore, MarkLog.script,
-        ]
+        exclusive + shared + line + nextToken + repair + [vacant, keep, withdraw] + admission + membership + versions
+        + [admitStore, MarkLog.script]
     /// Every script of this module, for reviewers and for the linter.
     package static let catalogue: [RedisScript] =
         all + [
             forget, level, sift, permissions, trialWrite, census, inspect, inspectLines, chooseNodes, beginMove,
-            finishMove, retire, join, revoke,
+            finishMove, invite, retire, nameSuccessor, join, revoke,
         ]
     static let exclusive = [grant, confirm, extend, release, together]
 
@@ -193,7 +195,7 @@ package enum LockScripts {
     /// KEYS: L, C, node.
     /// ARGV: owner value, token, TTL in ms, run id.
     /// Returns: 0 renewed; {0, 0} the node no longer holds the lock for this owner, or has granted it to another one
-    /// since; {-1, 0} this incarnation may not vote.
+    /// since; {-7, 0} it was revoked; {-1, 0} this incarnation may not vote.
     /// Atomic: no lock can be granted between the check and the renewal.
     package static let keep = RedisScript(
         name: "keep", names: names(with: Extend.self) + keysOfLock,
@@ -201,7 +203,9 @@ package enum LockScripts {
         \(checkVote)
         \(hasReserved)
         \(isRenewable)
-        if not isRenewable($key.lock, $key.counter) then return {$reply.refused, 0} end
+        if not isRenewable($key.lock, $key.counter) then
+            return {redis.pcall('GET', $key.lock) == $revoked($arg.owner) and $reply.revoked or $reply.refused, 0}
+        end
         redis.call('PEXPIRE', $key.lock, $arg.ttl)
         redis.call('PEXPIRE', $key.reservation($key.lock), $arg.ttl)
         return $renewed
@@ -236,8 +240,15 @@ package enum LockScripts {
         return freed
         """)
 
-    /// Lua: reads the node's ``Vote``, and ends the script unless the last argument is the run id in it.
+    /// Lua: ends the script unless the node may vote, and its vote may count in the request's view.
     static let checkVote: LuaFragment = LuaFragment(
+        """
+        \(checkVoter)
+        \(checkView(of: "$runAndView"))
+        """)
+
+    /// Lua: reads the node's ``Vote``, and ends the script unless the last argument has the run id in it.
+    static let checkVoter: LuaFragment = LuaFragment(
         defines: "vote floor high maximum", names: names,
         """
         local vote = redis.call('HGET', $nodeKey, $nodeField.vote)

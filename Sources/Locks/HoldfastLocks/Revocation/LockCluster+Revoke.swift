@@ -53,8 +53,10 @@ extension LockCluster {
                 LockScripts.revoke, keys: [keys.owner(name), keys.counter(name), keys.node],
                 arguments: arguments + [RedisArgument(try client.serverInfo().runID)])
         }
-        return results.map { result in
-            switch result {
+        return zip(nodes, results).map { node, result in
+            // A superseded server does not know that its vote no longer counts.
+            if node.current == .superseded { return .notAdmitted }
+            return switch result {
             case .success(let reply) where reply.integer != nil: .lostHold
             case .success(let reply):
                 reply.array?.first?.integer == LockReply.mayNotVote.rawValue ? .notAdmitted : .held(remaining: nil)

@@ -17,7 +17,7 @@ extension LockScripts {
     static let revoke: RedisScript = RedisScript(
         name: "revoke", names: names(with: Revoke.self) + keysOfLock,
         """
-        \(checkVote)
+        \(checkVoter)
         \(readToken)
         \(noteRaise)
         local token, owner = tonumber($arg.level), redis.pcall('GET', $key.lock)

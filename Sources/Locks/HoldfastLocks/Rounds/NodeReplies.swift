@@ -54,17 +54,18 @@ struct ScriptCall: Sendable {
 
 extension LockCluster {
     /// Sends a command to each node that may vote, and only to that incarnation. The other nodes fail at once.
-    /// - Parameter call: Makes the call for a node's index and run id.
+    /// - Parameter call: Makes the call for a node's index, and its run id with the ``VoterView``.
     func sendToVoters(_ call: (Int, String) -> ScriptCall) -> NodeReplies {
         let replies: NodeReplies = NodeReplies(servers: nodes.map(\.client.server))
+        let view = rounds.dispatcher.view.value
         for node in nodes {
-            guard let runID = node.votingRunID?.text else {
+            guard let runID = view.voters[node.index]?.runID else {
                 let reason: String = standings[node.index].reason
                 replies.receive(
                     .failed(RedisError(.unreachable, .notSent, reason, server: node.client.server)), tag: node.index)
                 continue
             }
-            replies.send(call(node.index, runID), to: node, onlyTo: runID)
+            replies.send(call(node.index, runID + view.text), to: node, onlyTo: runID)
         }
         return replies
     }

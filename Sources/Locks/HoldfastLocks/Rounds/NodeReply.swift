@@ -14,7 +14,7 @@ enum NodeReply: Sendable {
         case .answer(.refused, let left): .held(remaining: Self.span(left))
         case .answer(.heldByReaders, let left): .heldByReaders(remaining: Self.span(left))
         case .answer(.notItsTurn, let left): .writerWaits(remaining: Self.span(left))
-        case .answer(.mayNotVote, _), .notVoting: .notAdmitted
+        case .answer(.mayNotVote, _), .answer(.superseded, _), .notVoting: .notAdmitted
         case .answer(.ttlTooLong, let maximum):
             .failed(RedisError(.server, .answered, "the cluster's maximum TTL is \(maximum) ms"))
         case .answer(let code, _): .failed(RedisError(.unexpectedReply, .answered, "unknown answer \(code.rawValue)"))

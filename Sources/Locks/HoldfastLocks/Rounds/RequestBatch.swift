@@ -6,8 +6,10 @@ final class RequestBatch: ReplySink {
         let receiver: any ReplyReceiver
         let request: RoundRequest
         let targets: NodeSet
+        let view: VoterView
 
-        init(_ receiver: any ReplyReceiver, _ request: RoundRequest, to targets: NodeSet) {
+        init(_ receiver: any ReplyReceiver, _ request: RoundRequest, to targets: NodeSet, in view: VoterView) {
+            self.view = view
             self.receiver = receiver
             self.request = request
             self.targets = targets
@@ -43,6 +45,14 @@ final class RequestBatch: ReplySink {
     ///   - holding: See ``RedisClient/queue(_:suffix:onlyTo:to:tag:holding:)``.
     ///   - scratch: A buffer to encode in. The connections keep copies.
     func submit(to targets: NodeSet, holding: Bool, _ scratch: inout [UInt8], _ refused: inout [Refusal]) {
+        // A call has one view.
+        guard steps.allSatisfy({ $0.view === steps[0].view || !$0.request.needsVote }) else {
+            for step in steps {
+                RequestBatch([step], dispatcher, bySource: bySource)
+                    .submit(to: targets, holding: holding, &scratch, &refused)
+            }
+            return
+        }
         scratch.removeAll(keepingCapacity: true)
         if steps.count == 1 {
             steps[0].request.encode(record: dispatcher.record, bySource: bySource, in: &scratch)
@@ -53,20 +63,23 @@ final class RequestBatch: ReplySink {
         for node in targets { submit(scratch, to: dispatcher.nodes[node], holding: holding, &refused) }
     }
 
-    /// A request that needs a vote goes only to the incarnation of the node that was found to have it. Other requests
-    /// go to the node in any case.
+    /// A request that needs a vote goes only to the incarnation of the node that is in its view. Other requests go
+    /// to the node in any case.
     private func submit(_ encoded: [UInt8], to node: LockNode, holding: Bool, _ refused: inout [Refusal]) {
         let needsVote = steps.contains(where: \.request.needsVote)
         let namesRun: Bool = needsVote || steps[0].request.namesRun
-        let run = namesRun && !needsVote ? node.presentRunID : node.votingRunID
+        let view = steps[0].view
+        let run = needsVote ? view.voters[node.index]?.runID : namesRun ? node.presentRunID : nil
         let refusal: NodeReply?
         if namesRun, run == nil {
             refusal = node.connectionError.map { .error($0) } ?? .notVoting
         } else {
-            let suffix = namesRun || steps.count > 1 ? run?.encoded ?? Self.noRunID : nil
+            let suffix =
+                needsVote
+                ? view.encoded[node.index]
+                : run.map { RedisCommand.encodeArgument(RedisArgument($0)) } ?? (steps.count > 1 ? Self.noRunID : nil)
             refusal = node.client.queue(
-                encoded, suffix: suffix, onlyTo: namesRun ? run?.text : nil, to: self, tag: node.index,
-                holding: holding
+                encoded, suffix: suffix, onlyTo: run, to: self, tag: node.index, holding: holding
             ).map { .error($0) }
         }
         guard let refusal else { return }

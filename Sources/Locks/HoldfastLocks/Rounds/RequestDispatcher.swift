@@ -15,6 +15,7 @@ final class RequestDispatcher: Sendable {
     }
 
     let nodes: [LockNode]
+    let view: CurrentView
     /// The encoded key of a node's record.
     let record: RedisArguments
     private let queue = Mutex(Queue())
@@ -25,8 +26,9 @@ final class RequestDispatcher: Sendable {
     private let strand: any Strand
 
     /// - Parameter record: The key of a node's record.
-    init(_ nodes: [LockNode], record: RedisArgument, strand: any Strand) {
+    init(_ nodes: [LockNode], view: CurrentView, record: RedisArgument, strand: any Strand) {
         self.nodes = nodes
+        self.view = view
         self.record = RedisArguments([record])
         self.strand = strand
     }
@@ -36,8 +38,10 @@ final class RequestDispatcher: Sendable {
 
     /// Never suspends. If a request cannot be sent to a node, the receiver gets an error instead of that node's reply,
     /// on the strand or on the thread of a sender.
-    func send(_ request: RoundRequest, for receiver: any ReplyReceiver, to targets: NodeSet) {
-        let step = RequestBatch.Step(receiver, request, to: targets)
+    /// - Parameter view: That of the receiver's earlier requests, if it counts their replies too.
+    func send(_ request: RoundRequest, for receiver: any ReplyReceiver, to targets: NodeSet, in view: VoterView? = nil)
+    {
+        let step = RequestBatch.Step(receiver, request, to: targets, in: view ?? self.view.value)
         guard request.travelsTogether else { return depart(holding: false, with: step) }
         let isFirst = queue.withLock { queue in
             queue.steps.append(step)
@@ -50,8 +54,9 @@ final class RequestDispatcher: Sendable {
     /// Sends a request within a millisecond, and before every later one. So a new holder's housekeeping does not
     /// compete with its start.
     func sendSoon(_ request: RoundRequest, for receiver: any ReplyReceiver, to targets: NodeSet) {
+        let step = RequestBatch.Step(receiver, request, to: targets, in: view.value)
         let isFirst = queue.withLock { queue in
-            queue.deferred.append(RequestBatch.Step(receiver, request, to: targets))
+            queue.deferred.append(step)
             return queue.deferred.count == 1
         }
         if isFirst { _ = strand.schedule(after: .milliseconds(1)) { self.depart(holding: true) } }

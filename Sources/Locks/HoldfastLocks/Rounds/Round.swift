@@ -18,6 +18,7 @@ final class Round<Machine: RoundMachine>: ReplyReceiver, Expiring {
         var sent: [Int: Instant] = [:]
         var limit: RoundDeadlines.Place?
         var hedging: Hedging?
+        var hadSupersededServer = false
     }
 
     private struct Hedging {
@@ -27,6 +28,7 @@ final class Round<Machine: RoundMachine>: ReplyReceiver, Expiring {
     }
 
     private let context: RoundContext
+    private let view: VoterView
     private let state: Mutex<State>
     private let afterLateSend: @Sendable (NodeSet, Machine.Verdict) -> Void
 
@@ -37,6 +39,7 @@ final class Round<Machine: RoundMachine>: ReplyReceiver, Expiring {
         afterLateSend: @escaping @Sendable (NodeSet, Machine.Verdict) -> Void = { _, _ in }
     ) {
         self.context = context
+        view = context.dispatcher.view.value
         self.afterLateSend = afterLateSend
         state = Mutex(State(machine: machine))
     }
@@ -72,6 +75,9 @@ final class Round<Machine: RoundMachine>: ReplyReceiver, Expiring {
     /// Reads the machine, which also receives the replies that come after the verdict.
     func look<Value>(_ read: (Machine) -> Value) -> Value { state.withLock { read($0.machine) } }
 
+    /// Whether a node has refused the round's view. The next round leaves out the server that it has named.
+    var hadSupersededServer: Bool { state.withLock { $0.hadSupersededServer } }
+
     /// Ends the round now, with the replies that are there.
     func expire() { advance { $0.expire() } }
 
@@ -94,6 +100,10 @@ final class Round<Machine: RoundMachine>: ReplyReceiver, Expiring {
     func handle(_ reply: NodeReply, _ phase: Int, _ node: Int) {
         if context.meters.isUsed, reply.isFromNode { measure(node) }
         if case .answer(.mayNotVote, _) = reply { context.nodes[node].requestCheck() }
+        if case .answer(.superseded, let place) = reply {
+            context.leaveOut(place)
+            state.withLock { $0.hadSupersededServer = true }
+        }
         if case .error(let error) = reply { context.nodes[node].client.noticed(error) }
         advance { $0.receive(reply, phase: phase, from: node) }
     }
@@ -143,6 +153,6 @@ final class Round<Machine: RoundMachine>: ReplyReceiver, Expiring {
             let now = context.runtime.now
             state.withLock { state in for node in targets { state.sent[node] = now } }
         }
-        context.dispatcher.send(request, for: self, to: targets)
+        context.dispatcher.send(request, for: self, to: targets, in: view)
     }
 }

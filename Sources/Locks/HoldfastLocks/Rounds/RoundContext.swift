@@ -15,14 +15,17 @@ final class RoundContext: Sendable {
 
     /// - Parameter record: The key of a node's record.
     init(
-        _ nodes: [LockNode], record: RedisArgument, shortestHedgeDelay: Duration, strand: any Strand,
+        _ nodes: [LockNode], view: CurrentView, record: RedisArgument, shortestHedgeDelay: Duration, strand: any Strand,
         runtime: any Runtime, meters: LockMeters
     ) {
         self.nodes = nodes
-        dispatcher = RequestDispatcher(nodes, record: record, strand: strand)
+        dispatcher = RequestDispatcher(nodes, view: view, record: record, strand: strand)
         deadlines = RoundDeadlines(strand: strand, runtime: runtime)
         hedgeDelay = HedgeDelay(shortest: shortestHedgeDelay)
         self.meters = meters
         self.runtime = runtime
     }
+
+    /// Takes the server that a node has reported as superseded out of the view, until it was checked again.
+    func leaveOut(_ place: Int64) { nodes.first { $0.index == place }?.requestCheck() }
 }

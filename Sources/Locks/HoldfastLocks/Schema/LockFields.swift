@@ -14,6 +14,9 @@ enum NodeField: String, CaseIterable {
     /// On a node that is blank or has evicted keys: the run id, and the uptime in s, when that was noticed.
     case blankRun = "blank_run"
     case blankSince = "blank_since"
+    /// On a server that waits for its admission: the run id in which it has claimed its identity, and 1 when a
+    /// majority has recorded that. ``blankSince`` is then the beginning of its wait.
+    case claim, recorded
     /// The server's own name when it was admitted.
     case server
     /// On a store: the primary that it had replaced, and its evictions, when it was admitted.
@@ -22,6 +25,10 @@ enum NodeField: String, CaseIterable {
     case retired, advice
     /// On a retired node: the run id that voted until then.
     case lastVoter = "last_voter"
+    /// On a retired node, and in the choice of a store during a move: the ``Successor``.
+    case successor
+    /// On a server that moves have chosen: their ``Invitation``s, each behind a space.
+    case invitations
 }
 
 /// The fields of a store's ``LockChoice``, ``LockKeys/choice``.

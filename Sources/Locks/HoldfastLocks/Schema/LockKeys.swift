@@ -52,6 +52,15 @@ package final class LockKeys: Sendable {
 
     var epoch: RedisArgument { RedisArgument("\(prefix)node\(Self.epochSuffix)") }
 
+    /// The suffix of the node's key in the key of its ``Membership``. That is no field of the node's record, because
+    /// clients before 0.8.0 replace the whole record when they admit a node.
+    static let membersSuffix: String = ":members"
+
+    var members: RedisArgument { RedisArgument("\(prefix)node\(Self.membersSuffix)") }
+
+    /// The key of a ``NodeRecord/SecondServer``. It has a TTL.
+    var secondServer: RedisArgument { RedisArgument("\(prefix)node:second") }
+
     /// A client sets this key when it begins to delete idle counters, so that the others do not.
     var sweep: RedisArgument { RedisArgument("\(prefix)node:sweep") }
 
@@ -113,6 +122,7 @@ package final class LockKeys: Sendable {
         "key.reservation": "@1 .. \(LuaNames.quoted(reservationSuffix))",
         "key.version": "$nodeKey .. \(LuaNames.quoted(versionInfix)) .. @1",
         "key.epoch": "$nodeKey .. \(LuaNames.quoted(epochSuffix))",
+        "key.members": "$nodeKey .. \(LuaNames.quoted(membersSuffix))",
         // It exists while the node has any line, so that a call for many locks need not look for each line.
         "key.anyLine": "$nodeKey .. ':lines'",
         // A standing request is kept under the text of its ticket, without the first letter.

@@ -18,6 +18,8 @@ enum LockReply: Int64, Sendable, CaseIterable {
     case ahead = -6
     /// An operator has revoked the lease.
     case revoked = -7
+    /// The request's ``VoterView`` has a superseded server. The value is its place.
+    case superseded = -8
 }
 
 /// The first word of an answer of ``LockScripts/admitStore`` or ``LockScripts/chooseNodes``.

@@ -31,7 +31,9 @@ extension LockScripts {
     private static let callNames: LuaNames = .macros([
         // A call that needs the node's vote ends with these two.
         "nodeKey": "KEYS[#KEYS]",
-        "runID": "ARGV[#ARGV]",
+        "runAndView": "ARGV[#ARGV]",
+        "runID": "$withoutView($runAndView)",
+        "withoutView": "string.match(@1, '^%S*')",
         // A call for several names has the keys of all locks, and then those of all counters.
         "nameCount": "(#KEYS - 1) / 2",
         "lock": "KEYS[@1]",
@@ -52,7 +54,9 @@ extension LockScripts {
         "vote.high": "The high-water mark: no token of the node is above it.",
         "vote.voter": "The run id of the server process that may vote. A restart gives the server another one.",
         "vote.isOfStore": "Whether the node is a store, whose maximum TTL has a plus sign.",
-        "runID": "The run id of the server to which the client is connected. It is always the last argument.",
+        "runID": "The run id of the server to which the client is connected. It begins the last argument.",
+        "runAndView": "The run id, and behind it the identities of the servers whose votes the client counts.",
+        "key.members": "The identity of the latest server that the node knows, for each place that has had several.",
         "hasForgotten": "Whether the server has evicted keys or was promoted since its admission. It keeps its run id.",
         "semaphore": "The key of a slot's semaphore. Other locks have no such argument.",
         "writerMark": "The member that a waiting writer of an earlier release leaves among the readers.",

@@ -10,6 +10,8 @@ struct Vote {
     let floor: Int64
     /// The high-water mark: no token of the node is above it.
     let high: Int64
+    /// False if the node was retired while it was blank.
+    let hasMaximumTTL: Bool
     /// Empty if no incarnation may vote.
     let voter: String
 
@@ -17,10 +19,11 @@ struct Vote {
     init?(_ text: String) {
         let parts = text.split(separator: " ", omittingEmptySubsequences: false)
         guard parts.count == 4, parts.map(\.count).prefix(3) == [Self.tokenDigits, Self.tokenDigits, Self.ttlDigits],
-            let floor = Int64(parts[0]), let high = Int64(parts[1]), Int64(parts[2]) != nil
+            let floor = Int64(parts[0]), let high = Int64(parts[1]), let maximumTTL = Int64(parts[2])
         else { return nil }
         self.floor = floor
         self.high = high
+        hasMaximumTTL = maximumTTL > 0
         voter = String(parts[3])
     }
 

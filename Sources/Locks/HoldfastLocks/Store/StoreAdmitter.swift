@@ -91,7 +91,7 @@ final class StoreAdmitter: Admitter {
     }
 
     private func check() async {
-        guard let runID = node.presentRunID?.text else { return }
+        guard let runID = node.presentRunID else { return }
         let longest: Duration = state.withLock { $0.longest }
         var standing: LockNode.Standing
         do throws(RedisError) {
@@ -160,7 +160,7 @@ final class StoreAdmitter: Admitter {
                 id: reply[1].text ?? "", nodes: 1, maximumTTL: .milliseconds(reply[2].integer ?? 0))
             // If the store loses its choice, this client makes it again.
             state.hasEarlierRelease = false
-            return .voting(runID: runID)
+            return .voting(VoterView.Voter(runID: runID, identity: .original))
         case .waiting:
             let left: Duration = .milliseconds(reply.last?.integer ?? 0)
             state.recovery = left

@@ -98,15 +98,19 @@ extension LockCluster {
         let arguments = shared + more
         let named: [RedisArgument] =
             names.flatMap { [keys.owner($0), keys.counter($0), keys.version($0), keys.claims($0)] } + [keys.node]
-        let replies: NodeReplies = sendToVoters { _, runID in
-            ScriptCall(script: script, keys: named, arguments: arguments + [RedisArgument(runID)])
+        let replies: NodeReplies = sendToVoters { _, runAndView in
+            ScriptCall(script: script, keys: named, arguments: arguments + [RedisArgument(runAndView)])
         }
         var round: VersionRound = VersionRound(names, claim: claim, nodes: nodes.count)
         var limit: OwnedTask = end(replies, after: configuration.nodeTimeout)
         var isDecided: Bool = false
         for await (node, result) in replies.stream {
             round.receive(result, from: node)
-            if round.outcomes[node] == .notAdmitted { nodes[node].requestCheck() }
+            if round.outcomes[node] == .notAdmitted {
+                let refusal = (try? result.get())?.array?.compactMap(\.integer) ?? []
+                let isOfView = refusal.count == 2 && refusal[0] == LockReply.superseded.rawValue
+                if isOfView { rounds.leaveOut(refusal[1]) } else { nodes[node].requestCheck() }
+            }
             if round.silent.isEmpty { break }
             guard round.answers >= quorum.majority, isDecided || isEnough(round.states) else { continue }
             if !round.silent.contains(where: { nodes[$0].isPrompt(at: runtime.now) }) { return round }

@@ -16,6 +16,7 @@ import Testing
             record.index = 2
             record.admitted = admitted
         }
+        record.claim = ("new", isRecorded: true)
         record.prepared = prepared
         record.durable = durable
         if named { record.server = "holdfast-a" }
@@ -25,7 +26,7 @@ import Testing
     }
 
     private func judge(_ node: AdmissionRule.Node, _ highs: [Int64]) -> AdmissionRule.Verdict {
-        AdmissionRule.judge(node, cluster: cluster, otherHighs: highs)
+        AdmissionRule.judge(node, cluster: cluster, peers: .init(highs: highs))
     }
 
     @Test func theAdmittedIncarnationVotes() {
@@ -90,8 +91,8 @@ import Testing
             return found
         }
         func judge(_ nodes: [AdmissionRule.Node]) -> AdmissionRule.Verdict {
-            let marks = AdmissionRule.marks(for: nodes[0], among: nodes, in: cluster)
-            return AdmissionRule.judge(nodes[0], cluster: cluster, otherHighs: marks)
+            let peers = AdmissionRule.peers(of: nodes[0], among: nodes, in: cluster)
+            return AdmissionRule.judge(nodes[0], cluster: cluster, peers: peers)
         }
         let others = [found(1, high: 7), found(2, high: 3), found(3, high: 8)]
         #expect(judge([found(0, high: 9)] + others) == .admit(floor: 9))

@@ -177,7 +177,7 @@ import Testing
             try await set("maxmemory-policy", "noeviction")
             try await set("maxmemory", "0")
             try await expectRefusal("may have forgotten leases", locks)
-            try await member.age(by: .seconds(60))
+            try await member.endWait()
             try await eventually { locks.votingNodes >= 3 }
             await client.close()
             await locks.close()

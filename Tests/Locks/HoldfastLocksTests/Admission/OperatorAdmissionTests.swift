@@ -127,12 +127,13 @@ import Testing
     private func node(uptime: Duration, blankSince: Duration? = .zero) -> AdmissionRule.Node {
         var record = NodeRecord()
         if let blankSince { record.lapse = ("new", blankSince) }
+        record.claim = ("new", isRecorded: true)
         return AdmissionRule.Node(record: record, index: 2, runID: "new", uptime: uptime, syncsEveryWrite: true)
     }
 
     @Test func anOperatorsNumberReplacesTheMajorityAndNothingElse() {
         func judge(_ node: AdmissionRule.Node, _ floor: Int64?, others: [Int64] = []) -> OperatorAdmission.Verdict {
-            OperatorAdmission.judge(node, cluster: cluster, highs: [70, 3], otherHighs: others, floor: floor)
+            OperatorAdmission.judge(node, cluster: cluster, highs: [70, 3], peers: .init(highs: others), floor: floor)
         }
         #expect(judge(node(uptime: .seconds(60)), 500) == .admit(floor: 500))
         #expect(judge(node(uptime: .seconds(60)), 5) == .admit(floor: 70), "never below what a node remembers")

@@ -100,7 +100,7 @@ import Testing
             _ = try await locks.onEachNode(RedisCommand("PING"))
             for node in cluster.nodes { try await node.restart(with: [ServerSetting("syslog-ident", "redis")]) }
             try await eventually { locks.standings.contains { $0.reason.contains("add ?failover=never to its URL") } }
-            for node in cluster.nodes { try await node.age(by: .seconds(60)) }
+            for node in cluster.nodes { try await node.endWait() }
             try await eventually { locks.votingNodes == 3 }
             let next = try await locks.nextToken(name)
             #expect(next > last)

@@ -11,7 +11,8 @@ import Testing
 @Suite(.serialized, .timeLimit(.minutes(3)), .lane(.slow)) struct InterruptedMoveTests {
     /// The script that fails, and the nodes at which it does.
     static let points: [(String, [Int])] =
-        [("retire", [0, 1, 2]), ("retire", [1, 2])] + (0...4).map { ("join", [$0]) }
+        [("retire", [0, 1, 2]), ("retire", [1, 2]), ("successor", [0]), ("successor", [1])]
+        + (0...4).map { ("join", [$0]) }
 
     @Test(arguments: points, [false, true]) func aRepeatedMoveEndsRightly(_ point: (String, [Int]), _ withStore: Bool)
         async throws
@@ -24,10 +25,11 @@ import Testing
             var runs: [(FaultyLink, String)] = []
             for node in try stage.nodes(point.1).nodes {
                 let client = RedisClient(node)
-                runs.append((transport.link(to: node.address), try await client.ready().runID))
+                let id = point.0 == "join" ? try await client.ready().runID : try #require(stage.old.descriptor).id
+                runs.append((transport.link(to: node.address), id))
                 await client.close()
             }
-            // A node refuses a step that names another run id.
+            // A node refuses a step that names another run id or another cluster.
             func spoil() { for (link, run) in runs { link.replace(run, with: String(run.reversed())) } }
             if point.0 == "retire" { spoil() }
             await #expect(throws: LockError.self) {

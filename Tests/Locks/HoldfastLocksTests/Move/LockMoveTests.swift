@@ -53,7 +53,9 @@ import Testing
                     syncsEveryWrite: true, neverFailsOver: true)
                 facts.record.retirement = nil
                 descriptors.insert(facts.record.descriptor)
-                guard case .foreign(let reason) = AdmissionRule.judge(facts, cluster: cluster, otherHighs: [0, 0])
+                guard
+                    case .foreign(let reason) = AdmissionRule.judge(
+                        facts, cluster: cluster, peers: .init(highs: [0, 0]))
                 else {
                     Issue.record("a running client would use it")
                     continue
@@ -102,7 +104,9 @@ import Testing
             for node in stage.cluster.nodes.prefix(2) { await node.kill() }
             try await stage.cluster.nodes[1].restart(empty: true)
             try await stage.old.nodes[2].client.send(RedisCommand("DEL", stage.old.keys.owner(lease.name)))
-            try await stage.move(to: 3...5, withStore: false, absent: [0])
+            // The empty server does not speak for its place, where another one may still vote.
+            await #expect(throws: LockError.self) { try await stage.move(to: 3...5, withStore: false, absent: [0]) }
+            try await stage.move(to: 3...5, withStore: false, oldNodesAreGone: true, absent: [0])
             #expect(stage.old.runtime.now >= lease.validUntil)
         }
     }

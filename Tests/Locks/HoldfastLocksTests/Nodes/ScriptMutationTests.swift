@@ -199,13 +199,13 @@ import Testing
     ) async throws -> Bool {
         let reply = try await stage.clients[node].run(
             script, keys: [stage.keys.node],
-            arguments: [RedisArgument(runID), "c", 3, RedisArgument(node), 60_000, 0, 1, RedisArgument(since), ""])
+            arguments: [RedisArgument(runID), "c", 3, RedisArgument(node), 60_000, 0, 1, RedisArgument(since)]
+                + ["", "", "", ""])
         return reply.integer == 1
     }
 
     private func record(of node: Int, _ stage: Stage) async throws -> NodeRecord {
-        let command = NodeRecord.query(stage.keys)
-        return try #require(NodeRecord(try await stage.clients[node].send(command)))
+        try await NodeRecord.read(stage.clients[node], stage.keys)
     }
 
     @Test func anAdmissionThatComesLateReachesNoOtherIncarnation() async throws {
@@ -228,7 +228,7 @@ import Testing
                 record: try await record(of: 1, stage), index: 1, runID: new, uptime: .seconds(1),
                 syncsEveryWrite: true, neverFailsOver: true)
             let verdict = AdmissionRule.judge(
-                found, cluster: ClusterDescriptor(id: "c", nodes: 3, maximumTTL: .seconds(60)), otherHighs: [])
+                found, cluster: ClusterDescriptor(id: "c", nodes: 3, maximumTTL: .seconds(60)), peers: .init())
             #expect(verdict == .admit(floor: 0), "the violation that the check of the incarnation prevents")
         }
     }
@@ -265,7 +265,8 @@ import Testing
             #expect(try await stage.grant("B", on: 2) == 2)
             #expect(try await stage.grant("B", on: 1) == nil, "an incarnation that is not admitted must not vote")
             let admitted = try mutate(
-                LockScripts.grant, "if not vote or string.sub(vote, 48) ~= ARGV[#ARGV] then return {-1, 0} end",
+                LockScripts.grant,
+                "if not vote or string.sub(vote, 48) ~= string.match(ARGV[#ARGV], '^%S*') then return {-1, 0} end",
                 "vote = string.format('%016.0f %016.0f %012.0f ', 0, 0, 60000) .. ARGV[4]")
             #expect(try await stage.grant("B", on: 1, admitted) == 2, "the violation that admission prevents")
         }

@@ -105,7 +105,7 @@ import Testing
         try await roll(.writer) { node, _, _ in
             await node.kill()
             try await node.restart(empty: true)
-            try await node.age(by: Self.ttl)
+            try await node.endWait()
         }
     }
 

@@ -352,7 +352,7 @@ import Testing
                 let isGrant = Bool.random(using: &random)
                 let step =
                     isGrant ? Step.grant(name, owner, 1000, locks.keys) : .release(name, owner, locks.keys)
-                return RequestBatch.Step(Asker(), step.request, to: [0])
+                return RequestBatch.Step(Asker(), step.request, to: [0], in: locks.rounds.dispatcher.view.value)
             }
             let batches = RequestDispatcher.batches(of: steps)
             for batch in batches {
@@ -400,7 +400,9 @@ import Testing
             let name = try LockName("r")
             let askers = [Asker(), Asker()]
             let steps = askers.map {
-                RequestBatch.Step($0, Step.grant(name, "owner", 1000, locks.keys).request, to: [0])
+                RequestBatch.Step(
+                    $0, Step.grant(name, "owner", 1000, locks.keys).request, to: [0],
+                    in: locks.rounds.dispatcher.view.value)
             }
             let batch = RequestBatch(steps, locks.rounds.dispatcher)
             var decoder = ReplyDecoder(maximumReplyBytes: 1000)

@@ -42,9 +42,9 @@ import Testing
         }
 
         func restart() async throws {
-            let before = locks.nodes[0].votingRunID?.text
+            let before = locks.nodes[0].votingRunID
             try await stage.cluster.nodes[0].restart()
-            try await eventually { ![nil, before].contains(locks.nodes[0].votingRunID?.text) }
+            try await eventually { ![nil, before].contains(locks.nodes[0].votingRunID) }
         }
 
         var owner: String? { get async throws { try await stage.witness.owner(stage.name, at: 0) } }
@@ -127,6 +127,20 @@ import Testing
             }
             #expect(await !scene.renews(scene.held.requests, scene.held.token))
             #expect(try await scene.owner == (isRestored ? scene.held.owner : nil))
+        }
+    }
+
+    /// The node records a later server after the waiter has left its request.
+    @Test(arguments: [true, false]) func aWaiterThatCountsOnASupersededServerGetsNothing(_ isReserved: Bool)
+        async throws
+    {
+        try await withScene { scene in
+            await scene.queue("next")
+            var members = Membership()
+            members[1] = ServerID(after: .original, former: nil, runtime: LiveRuntime())
+            try await scene.send("SET", scene.locks.keys.members, RedisArgument(members.text))
+            if isReserved { await scene.release() } else { await scene.run(scene.held.requests.release) }
+            #expect(try await scene.owner == nil)
         }
     }
 
