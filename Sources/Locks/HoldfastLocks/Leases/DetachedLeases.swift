@@ -64,6 +64,7 @@ private struct KeepMachine: RoundMachine {
     mutating func receive(_ reply: NodeReply, phase: Int, from node: Int) -> RoundAction<NodeSet?> {
         missing -= 1
         if case .answer(.refused, _) = reply { lacking.insert(node) }
+        if case .answer(.revoked, _) = reply { return .done(nil) }
         if case .done(let verdict) = renewal.receive(reply, phase: phase, from: node) {
             guard verdict == .renewed else { return .done(nil) }
             guard findsLacking else { return .done([]) }

@@ -8,6 +8,8 @@ struct LeaseRenewer: Sendable {
     /// How long the slower nodes get for their answers to a renewal, before the lease is brought back to them.
     private static let lateAnswers: Duration = .milliseconds(100)
 
+    private static let revoked = "an operator has revoked it"
+
     private let cluster: LockCluster
     private let lease: Lease
     /// When the lease must end; nil for no limit.
@@ -54,10 +56,10 @@ struct LeaseRenewer: Sendable {
                 cluster.notify(.renewed(lease))
                 next = start.advanced(by: lease.ttl / 3)
                 token = await repair(with: token, after: round, until: min(next, limit ?? next))
+                if round.look(\.isRevoked) { return cluster.declareLost(lease, Self.revoked) }
             case .failed(definite: true):
                 let isRevoked = round.look(\.isRevoked)
-                return cluster.declareLost(
-                    lease, isRevoked ? "an operator has revoked it" : "a majority of nodes no longer holds it")
+                return cluster.declareLost(lease, isRevoked ? Self.revoked : "a majority of nodes no longer holds it")
             case .failed(definite: false): next = runtime.now.advanced(by: cluster.configuration.firstRetry)
             }
         }
@@ -83,6 +85,7 @@ struct LeaseRenewer: Sendable {
         guard round.look(\.holding) != cluster.quorum.all else { return token }
         let runtime = cluster.runtime
         try? await runtime.sleep(until: min(runtime.now.advanced(by: min(Self.lateAnswers, lease.ttl / 10)), deadline))
+        if round.look(\.isRevoked) { return token }
         return await cluster.repair(
             lease.requests, token: token, doubtful: lease.doubtful(), holding: round.look(\.holding), until: deadline)
     }

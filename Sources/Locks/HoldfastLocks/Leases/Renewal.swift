@@ -87,12 +87,15 @@ struct RenewalMachine: RoundMachine {
         switch reply {
         case .answer(.done, _): answer = .renewed
         case .answer(.restored, _): answer = .repaired
-        case .answer(.refused, _), .answer(.revoked, _): answer = .refused(.lostHold)
+        case .answer(.refused, _): answer = .refused(.lostHold)
         default: answer = .refused(reply.refusal)
         }
         switch reply {
         case .answer(.done, _), .answer(.restored, _): holding.insert(node)
-        case .answer(.revoked, _): isRevoked = true
+        case .answer(.revoked, _):
+            // One node is enough. A holder that went on could restore its lease where the operator has ended it.
+            isRevoked = true
+            return renewal.expire() == .wait ? .wait : .done(.failed(definite: true))
         default: break
         }
         return step(renewal.receive(answer))

@@ -54,6 +54,33 @@ import Testing
         }
     }
 
+    /// The other two nodes would renew the lease, as after a repair that has undone the revocation at one of them.
+    @Test(arguments: [false, true]) func oneNodeThatReportsTheRevocationStopsTheHolder(_ isDetached: Bool) async throws
+    {
+        let clock = ManualClock(isRunning: true)
+        try await withLockCluster(nodes: 3, runtime: clock, configure: { $0.asks = .all }) { _, locks in
+            let lease = try await locks.acquire(name, ttl: .ample)
+            let revoked = RedisArgument(LockScripts.revokedMark + lease.owner)
+            try await locks.nodes[0].client.send(RedisCommand("SET", locks.keys.owner(name), revoked))
+            if isDetached {
+                let leases = DetachedLeases(locks)
+                try await eventually {
+                    await leases.renew(name, owner: lease.owner, token: lease.token, ttl: .ample) == nil
+                }
+                return
+            }
+            async let renewing: Void = LeaseRenewer(locks, lease, holdAtMost: nil).run()
+            try await eventually {
+                let renewals = lease.renewals
+                clock.skipToRenewal(of: lease)
+                try await eventually { lease.renewals > renewals || lease.ended != nil }
+                return lease.ended != nil
+            }
+            await renewing
+            #expect(lease.lossReason == "an operator has revoked it")
+        }
+    }
+
     @Test func onlyTheNamedOwnerIsRevokedAndARepetitionDoesNoHarm() async throws {
         let clock = ManualClock(isRunning: true)
         try await withLockCluster(nodes: 3, runtime: clock) { _, locks in
