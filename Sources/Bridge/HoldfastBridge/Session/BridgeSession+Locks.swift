@@ -9,7 +9,8 @@ import HoldfastWorkflows
 // - `lock`. Fields: `names`, `ttl`, `wait` (missing: no limit), `kind`, `hold_at_most`, `in_workflow`, `dry_run`.
 //   Reply: after `stop`; events `held` with `token`, and `lost`.
 // - `lock.reenter`. Fields: `lock`: the id of an enclosing block's request; `names`, `kind`, `in_workflow`,
-//   `of_caller`. Reply: null if the block may run under that lease.
+//   `of_caller`. Reply: null if the block may run under that lease. Let such blocks take turns, and stop the
+//   enclosing request only when all have ended.
 // - `lock.check`. Fields: `lock`: the id of that request. Reply: the seconds left.
 // - `lock.enter`. Fields: `key` for the run and the names, the number of the `block` in its code, `token`. Reply:
 //   `gap`: whether somebody had the lock while the run waited there; `note`.
@@ -17,7 +18,8 @@ import HoldfastWorkflows
 // - `election.leader`. Fields: `name`, `in_workflow`. Reply: `candidate` and `term`, or null.
 // - `election.next`. Fields: the same, and the `term` that you know: 0 for no leader, missing for nothing. Reply: the
 //   same, as soon as it differs.
-// - `value.read`. Fields: `name`; `token` raises the fence. Reply: a text, or null.
+// - `value.read`. Fields: `name`; `token` raises the fence; with `lock`, the id of a reader's request, only a later
+//   writer makes that token stale. Reply: a text, or null.
 // - `value.write`. Fields: `name`, `value`, `token`, `key`. Reply: the number of the write.
 // - `map.write`. Fields: `name`, `token`, `clear`, `delete`, `add`, `put`. Reply: null.
 // - `map.read`. Fields: `name`, `keys`. Reply: texts or nulls.
@@ -119,7 +121,9 @@ extension BridgeSession {
     func readValue(_ fields: Fields) async throws -> JSONValue {
         let resource: RedisResource = try await resource(fields)
         let bytes: [UInt8]?
-        if let token = try fields.optionalInteger("token") {
+        if let reader = try fields.optionalInteger("lock").flatMap({ request($0)?.lease?.readToken }) {
+            bytes = try await resource.raise(to: reader)
+        } else if let token = try fields.optionalInteger("token") {
             bytes = try await resource.raise(to: FencingToken(rawValue: token))
         } else {
             bytes = try await resource.read(.maximum)

@@ -60,7 +60,9 @@ extension LockCluster {
                 return Lease(
                     requests, token: token, owner: owner, began: start, rounds: rounds, holders: holders,
                     storing: request.mayBePassed ? round.look { $0.storing(token) } : [], validity: validity,
-                    runtime: runtime, doubtful: doubtful)
+                    runtime: runtime, doubtful: doubtful,
+                    readerCheck: request.mode == .shared
+                        ? ReaderCheck(rounds: self.rounds, timeout: configuration.nodeTimeout) : nil)
             }
             await giveBack(requests, by: holders)
             throw Task.isCancelled

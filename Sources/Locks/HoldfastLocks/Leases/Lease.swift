@@ -40,6 +40,8 @@ public final class Lease: Sendable {
     /// Nodes that are known to store it. Only set if the lock may be passed on.
     let storing: NodeSet
     let reentries = Reentries()
+    /// Set for a reader.
+    let readerCheck: ReaderCheck?
     private let state: Mutex<State>
     private let runtime: any Runtime
     /// The nodes where a reader's grant may have arrived late, or may still arrive; see ``Acquisition/doubtful(for:)``.
@@ -53,8 +55,9 @@ public final class Lease: Sendable {
     init(
         _ requests: OwnerRequests, token: FencingToken, owner: String, began: Instant, rounds: Int, holders: NodeSet,
         storing: NodeSet, validity: Validity, runtime: any Runtime, handedOver: Instant? = nil,
-        doubtful: @escaping @Sendable () -> NodeSet = { [] }
+        doubtful: @escaping @Sendable () -> NodeSet = { [] }, readerCheck: ReaderCheck? = nil
     ) {
+        self.readerCheck = readerCheck
         self.requests = requests
         self.token = token
         storedToken = token
@@ -79,6 +82,7 @@ public final class Lease: Sendable {
         rounds = 0
         runtime = last.runtime
         doubtful = { [] }
+        readerCheck = nil
         handedOver = nil
         state = Mutex(last.state.withLock { State(validity: $0.validity, holders: $0.holders) })
     }

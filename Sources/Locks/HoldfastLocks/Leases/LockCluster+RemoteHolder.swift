@@ -17,6 +17,11 @@ extension LockCluster {
     }
 }
 
+extension Lease {
+    /// Nil for a writer.
+    package var readToken: ReadToken? { mode == .shared ? ReadToken(of: self) : nil }
+}
+
 extension SharedLease {
     /// The lease behind the reader's view. Its token must not be used for a write.
     package var underlying: Lease { lease }

@@ -6,7 +6,7 @@ public struct SharedLease: Sendable {
 
     public var name: LockName { lease.name }
     /// Raise the fence of a fenced resource to it before reading.
-    public var token: ReadToken { ReadToken(rawValue: lease.token.rawValue) }
+    public var token: ReadToken { ReadToken(of: lease) }
     /// See ``Lease/owner``.
     public var owner: String { lease.owner }
     public var ttl: Duration { lease.ttl }

@@ -9,7 +9,7 @@ import HoldfastRedis
 /// The first reader after a writer raises the counter to the next odd number, and the readers that follow share it. The
 /// next writer's number is larger.
 extension LockScripts {
-    static let shared = [grantShared, confirmShared, extendShared, releaseShared]
+    static let shared = [grantShared, confirmShared, extendShared, verifyShared, releaseShared]
 
     /// Lets a reader in if no writer holds the lock or waits before it.
     ///
@@ -85,8 +85,33 @@ extension LockScripts {
         \(extendSharedStep)
         """)
 
+    /// Tells whether ``extendShared`` would renew a reader's hold. It changes nothing, so it may run beside the
+    /// reader's renewals and its release.
+    ///
+    /// KEYS: L, C, node.
+    /// ARGV: those of ``extendShared``.
+    /// Returns: 0 it would; {0, 0} it would not; {-1, 0} this incarnation may not vote.
+    /// Atomic: the hold and the counter are of the same moment.
+    static let verifyShared: RedisScript = RedisScript(
+        name: "verify.shared", names: extendSharedNames,
+        """
+        \(checkVote)
+        \(now)
+        local ends = redis.pcall('ZSCORE', $key.lock, $arg.owner)
+        if type(ends) ~= 'string' or tonumber(ends) <= now then return {$reply.refused, 0} end
+        if $hasAnsweredGrant or tonumber(redis.call('GET', $key.counter) or 0) <= tonumber($arg.token) then
+            return $renewed
+        end
+        return {$reply.refused, 0}
+        """)
+
     static let extendSharedNames: LuaNames =
-        names(with: Extend.self) + keysOfLock + .macros(["arg.doubtfulNodes": "ARGV[$#arg.rest]"])
+        names(with: Extend.self) + keysOfLock
+        + .macros([
+            "arg.doubtfulNodes": "ARGV[$#arg.rest]",
+            "hasAnsweredGrant": "($arg.doubtfulNodes == '' or not string.find($arg.doubtfulNodes, "
+                + "' ' .. redis.call('HGET', $key.node, $nodeField.index) .. ' ', 1, true))",
+        ])
 
     /// Lua: the step of ``extendShared``.
     static let extendSharedStep: LuaFragment = LuaFragment(
@@ -100,9 +125,7 @@ extension LockScripts {
         \(dropReaders)
         if redis.call('ZSCORE', $lock(place), $revoked($arg.owner)) then return {$reply.revoked, 0} end
         local isKept = redis.call('ZSCORE', $lock(place), $arg.owner)
-        local isSure = isKept and ($arg.doubtfulNodes == ''
-            or not string.find($arg.doubtfulNodes, ' ' .. redis.call('HGET', $key.node, $nodeField.index) .. ' ', 1, $
-              true))
+        local isSure = isKept and $hasAnsweredGrant
         if not isSure and tonumber(redis.call('GET', $key.counter) or 0) > token then $
           return {$reply.refused, $unknownTime} end
         if not isKept and floor > token then return {$reply.refused, $unknownTime} end

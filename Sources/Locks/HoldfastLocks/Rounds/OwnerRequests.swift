@@ -58,6 +58,11 @@ final class OwnerRequests: Sendable {
         return call(isShared ? LockScripts.extendShared : LockScripts.extend, allKeys, arguments, needsVote: true)
     }
 
+    /// See ``LockScripts/verifyShared``.
+    func verify(_ token: FencingToken, doubtful: NodeSet) -> RoundRequest {
+        call(LockScripts.verifyShared, allKeys, renewal(of: token, doubtful: doubtful), needsVote: true)
+    }
+
     /// See ``LockScripts/raise``.
     func raise(_ token: FencingToken, to level: FencingToken, doubtful: NodeSet) -> RoundRequest {
         repair(with: LockScripts.raise, token, level, doubtful)
