@@ -8,7 +8,7 @@ import Testing
         return try Scenario(yaml: yaml, name: "x", file: "x.yml")
     }
 
-    @Test func eachSeedStopsTwoNodesInItsOwnOrderAndMovesLast() throws {
+    @Test func eachSeedStopsEachNodeInItsOwnOrderAndMovesLast() throws {
         let scenario = try Scenario(file: ChaosProgram.scenario("maintenance"))
         #expect(scenario.doubts.isEmpty)
         var orders: Set<[String]> = []
@@ -19,7 +19,7 @@ import Testing
                 stopped.formUnion(nodes)
                 if kind == .reboot { #expect(span > scenario.workload.lockTTL) }
             }
-            #expect(stopped.count == 2)
+            #expect(stopped.count == 3)
             #expect(entries.last?.title == "move all nodes")
             orders.insert(entries.map(\.title))
         }

@@ -14,7 +14,7 @@ struct FaultTools: Sendable {
     var inventory: NodeInventory?
 
     /// Leaves out the spare servers, until a move has added them to the clients' list.
-    func listed<Node>(_ nodes: [Node]) -> [Node] { Array(nodes.prefix(inventory?.count ?? nodes.count)) }
+    func listed<Node>(_ nodes: [Node]) -> [Node] { inventory?.places.map { nodes[$0] } ?? nodes }
 }
 
 /// How to make a worker that is none of the fleet's.

@@ -28,7 +28,10 @@ extension Injector {
             await pause(entry, tools.listed(ground.members), span: span, as: kind)
         case .rotatePassword: await rotatePassword(entry, inventory, overlap: span)
         case .move: await move(entry, inventory, straggling: span)
-        default: await killNodes(entry, indices, span: span, kind == .replace ? .empty : .data, as: kind)
+        case .supersede: await supersede(entry, inventory, place: indices[0], straggling: span)
+        default:
+            await killNodes(
+                entry, indices.map { inventory.places[$0] }, span: span, kind == .replace ? .empty : .data, as: kind)
         }
     }
 
@@ -99,49 +102,93 @@ extension Injector {
         await ground.members.concurrentMap { await self.ask($0, command)?.text == "OK" }.allSatisfy(\.self)
     }
 
+    // MARK: - Two servers for one place
+
+    /// - Parameter straggling: How long the other workers keep the old address after the new server has begun to vote.
+    private func supersede(_ entry: FaultPlan.Entry, _ inventory: NodeInventory, place: Int, straggling: Duration) async
+    {
+        var random = choice(for: entry)
+        let workers = fleet.members.shuffled(using: &random)
+        var places = inventory.places
+        let old = ground.members[places[place]]
+        places[place] = inventory.takeSpares(1)[0]
+        let new = ground.members[places[place]]
+        note(entry, .supersede, old.name, "\(new.name) gets its place, and it runs on")
+        inventory.list(places)
+        await fleet.restart(Array(workers.prefix(1)), grace: Self.timeout)
+        let deadline = runtime.now.advanced(by: scenario.workload.maximumTTL + Self.timeout)
+        var isAdmitted = false
+        while !isAdmitted, runtime.now < deadline, (try? await runtime.sleep(for: .milliseconds(100))) != nil {
+            isAdmitted = await votes(new) == true
+        }
+        try? await runtime.sleep(for: straggling)
+        await restartAndWait(Array(workers.dropFirst()))
+        heal(entry)
+        if isAdmitted, await votes(old) == true { confirm(entry, "the records of both servers let them vote") }
+    }
+
+    /// A process that starts slowly must not use up the time for the recovery.
+    private func restartAndWait(_ workers: [Fleet.Member]) async {
+        await fleet.restart(workers, grace: Self.timeout)
+        let restarted = runtime.now
+        await wait { (try? holders.areAllGranted(since: restarted, orRenewed: true)) ?? false }
+    }
+
     // MARK: - The move
 
     /// - Parameter straggling: How long one worker keeps the old list after the move.
     private func move(_ entry: FaultPlan.Entry, _ inventory: NodeInventory, straggling: Duration) async {
-        let title = ground.members.map(\.name).joined(separator: " ")
+        let former = inventory.places
+        let places = former + inventory.takeSpares(NodeInventory.addedByMove)
+        let title = places.map { ground.members[$0].name }.joined(separator: " ")
         var random = choice(for: entry)
         let workers = fleet.members.shuffled(using: &random)
-        note(entry, .move, title, "from \(inventory.count) to \(ground.members.count) nodes")
-        let failure = await moveLocks(inventory)
+        note(entry, .move, title, "from \(former.count) to \(places.count) nodes")
+        var failure = await moveLocks(inventory, to: places, twiceAtOnce: Bool.random(using: &random))
+        if failure == nil, await tryMove(inventory, to: inventory.takeSpares(1)) == nil {
+            failure = "a second move with the outdated list has started another cluster"
+        }
         history.note(.witness, HistoryFunction.moved, .list(workers.map { .text($0.name) }), error: failure)
         if let failure {
             state.withLock { $0.isHalted = true }
             return abandon(entry, title, failure)
         }
-        inventory.listSpares()
+        inventory.list(places)
         let earliestEnd = runtime.now.advanced(by: straggling)
         await fleet.restart(Array(workers.dropFirst()), grace: Self.timeout)
         // The old list must meet a holder on the new nodes.
         await waitForLeaders()
         try? await runtime.sleep(until: earliestEnd)
-        await fleet.restart(Array(workers.prefix(1)), grace: Self.timeout)
-        // A process that starts slowly must not use up the time for the recovery.
-        let restarted = runtime.now
-        await wait { (try? holders.areAllGranted(since: restarted, orRenewed: true)) ?? false }
+        await restartAndWait(Array(workers.prefix(1)))
         heal(entry)
-        if let added = ground.members.last, await ask(added, RedisCommand("DBSIZE"))?.integer ?? 0 > 0 {
-            confirm(entry, "the move has ended, and \(added.name) is no longer blank")
+        if let added = tools.listed(ground.members).last, await votes(added) == true {
+            confirm(entry, "the move has ended, and \(added.name) votes")
         }
     }
 
     /// Repeats a move that has failed, as the guide says: on a busy machine a node may answer too late.
     /// - Returns: Why the last of three tries has failed; nil if one has succeeded.
-    private func moveLocks(_ inventory: NodeInventory) async -> String? {
+    private func moveLocks(_ inventory: NodeInventory, to places: [Int], twiceAtOnce: Bool) async -> String? {
+        if twiceAtOnce { _ = await [places, places].concurrentMap { await self.tryMove(inventory, to: $0) } }
         var failure: String?
         for _ in 0..<3 {
-            do {
-                let target = try NodeInventory.configuration(ground.nodeURLs, passwordFile: inventory.passwordFile)
-                let move = LockMove(
-                    of: nil, from: tools.listed(target.nodes), to: target, transport: NIOTransport(), runtime: runtime)
-                _ = try await move.run()
-                return nil
-            } catch { failure = "\(error)" }
+            failure = await tryMove(inventory, to: places)
+            if failure == nil { break }
         }
         return failure
+    }
+
+    /// Moves the locks away from the listed nodes.
+    /// - Returns: Why that has failed; nil if it has succeeded.
+    private func tryMove(_ inventory: NodeInventory, to places: [Int]) async -> String? {
+        do {
+            let (old, new) = (tools.listed(ground.nodeURLs), places.map { ground.nodeURLs[$0] })
+            let move = LockMove(
+                of: nil, from: try NodeInventory.configuration(old, passwordFile: inventory.passwordFile).nodes,
+                to: try NodeInventory.configuration(new, passwordFile: inventory.passwordFile),
+                transport: NIOTransport(), runtime: runtime)
+            _ = try await move.run()
+            return nil
+        } catch { return "\(error)" }
     }
 }

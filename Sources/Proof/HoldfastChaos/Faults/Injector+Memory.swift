@@ -82,7 +82,7 @@ extension Injector {
 
     /// Whether a node's record names the incarnation that runs now as a voter: not if the record was evicted itself;
     /// nil when the node does not answer.
-    private func votes(_ node: ClusterMember) async -> Bool? {
+    func votes(_ node: ClusterMember) async -> Bool? {
         guard let runID = await info("server", of: node)["run_id"],
             let vote = await ask(node, RedisCommand("HGET", "holdfast:node", "vote"))
         else { return nil }

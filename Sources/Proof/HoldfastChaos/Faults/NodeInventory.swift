@@ -8,8 +8,8 @@ import Synchronization
 ///
 /// The default user stays without a password, so that the run can ask the servers whatever happens to that account.
 final class NodeInventory: Sendable {
-    /// The number of servers that a move adds. They run from the start, and are blank until then.
-    static let spares: Int = 2
+    /// The number of servers that a move adds to the cluster.
+    static let addedByMove: Int = 2
     static let user: String = "locks"
     /// The rights that the guide recommends, so that a run also shows that they are enough.
     private static let rights: String = "~holdfast:* resetchannels &holdfast:* +@all -@dangerous +info +config|get"
@@ -18,19 +18,27 @@ final class NodeInventory: Sendable {
     let passwordFile: String
     /// The file from which each server reads the account when it starts.
     private let usersFile: String
-    private let listed: Mutex<Int>
+    private let state: Mutex<(places: [Int], nextSpare: Int)>
 
     init(nodes: Int, password: String, in directory: String) throws {
         passwordFile = "\(directory)/nodes-password"
         usersFile = "\(directory)/users.acl"
-        listed = Mutex(nodes)
+        state = Mutex((Array(0..<nodes), nodes))
         try save(password)
     }
 
-    /// How many of the run's nodes the clients list.
-    var count: Int { listed.withLock { $0 } }
+    /// The run's nodes that the clients list, in their order.
+    var places: [Int] { state.withLock { $0.places } }
 
-    func listSpares() { listed.withLock { $0 += Self.spares } }
+    func list(_ places: [Int]) { state.withLock { $0.places = places } }
+
+    /// Takes servers that have been blank since the start of the run.
+    func takeSpares(_ count: Int) -> [Int] {
+        state.withLock { state in
+            state.nextSpare += count
+            return Array(state.nextSpare - count..<state.nextSpare)
+        }
+    }
 
     func equip(_ configuration: inout ClusterConfiguration) {
         // A server changes into its data directory before it reads the file.

@@ -59,6 +59,8 @@ public struct FaultSpec: Sendable, Hashable {
         case reboot
         /// A node is away for a time, and an empty server comes back at its address.
         case replace
+        /// An empty server gets a node's place while the old one runs on, and the workers restart one after the other.
+        case supersede
         /// All nodes stand still, while the leaders' leases can survive that.
         case freeze
         /// The clients' password changes on the nodes and in their file, and their connections are closed.
@@ -70,7 +72,7 @@ public struct FaultSpec: Sendable, Hashable {
         public var isOfMaintenance: Bool { stopsOneNode || [.freeze, .rotatePassword, .move].contains(self) }
 
         /// Whether the fault is a step of maintenance in which one node goes down.
-        var stopsOneNode: Bool { self == .reboot || self == .replace }
+        var stopsOneNode: Bool { self == .reboot || self == .replace || self == .supersede }
 
         /// Whether the fault moves a partition of a Redis Cluster.
         public var isOfShards: Bool { self == .reshard || self == .reshardFix || self == .reshardFailover }
