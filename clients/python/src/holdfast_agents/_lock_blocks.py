@@ -108,7 +108,7 @@ class _LockBlock(Generic[L]):
                 value = function(*args, **kwargs)
             if inspect.iscoroutine(value):
                 value.close()
-                raise Invalid("the function has returned a coroutine, which would run without the lock: make it `async`")
+                raise Invalid("the function returns a coroutine, which would run without the lock: make it `async`")
             return value
 
         @functools.wraps(function)

@@ -103,7 +103,7 @@ class Lease(_Reader):
 class SharedLease(_Reader):
     """A reader's right to use a shared lock. It has no `write` and no `token`, because a reader must not write.
 
-    `read` raises `StaleToken` if a later writer has had the lock and the value was used since. Take the lock again then.
+    `read` raises `StaleToken` if the value was used under or after a later writer. Take the lock again then.
 
     Attributes:
         read_token: Raise the fence of your own resource to it before you read. It is larger than the token of every
