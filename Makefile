@@ -95,7 +95,7 @@ test-quick: setup-test ## for everyday work: the rules for code, parsers, and a 
 	@scripts/test.sh $(foreach suites,$(QUICK),--filter '^$(suites)')
 
 # scripts/test.sh makes these side by side, because each leaves a processor idle at times.
-.PHONY: test-programs test-packages test-slow-packages test-python-packages test-model
+.PHONY: test-programs test-packages test-slow-packages test-python-packages
 test-programs:
 	@scripts/build.sh --build-tests
 
@@ -107,9 +107,6 @@ test-slow-packages: test-packages
 
 test-python-packages:
 	@nice scripts/venv.sh python
-
-test-model:
-	@JOBS=1 docs/model/run.sh --short
 
 test-python: setup ## the types and tests of the Python package (parts of `make test` and `make test-slow`)
 	@scripts/build.sh --product holdfast

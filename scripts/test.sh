@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds and runs the tests. The last line says how many ran; the exit status is that of the tests.
 #
-#   scripts/test.sh                      the model and all tests but the slow ones (`make test`)
+#   scripts/test.sh                      the models and all tests but the slow ones (`make test`)
 #   scripts/test.sh --usual NAME...      the same with only the suites whose names contain a NAME
 #   scripts/test.sh --short              the slow suites that CI runs (`make test-slow-short`)
 #   scripts/test.sh --slow [NAME...]     the slow suites, or those whose names contain a NAME (`make test-slow`)
@@ -17,7 +17,7 @@ tests="$(scripts/swift-build.sh --show-bin-path)/holdfastPackageTests.xctest"
 
 case "${1:-}" in
     "" | --usual)
-        make --no-print-directory --jobs=3 test-programs test-packages test-model test-python-packages
+        make --no-print-directory --jobs=3 test-programs test-packages test-python-packages
         # The programs that tests start would give a lock node half a second, which a busy machine can outlast.
         export HOLDFAST_NODE_TIMEOUT=5s
         # A suite whose tests are all left out by name would still start the servers of its traits.

@@ -40,7 +40,7 @@ def usual_suites(program: str) -> list[Suite]:
         Suite(f"python-{part + 1}", ["scripts/python-tests.sh", "--core", *files[part::PYTHON_PARTS]], needs_tests=True)
         for part in range(PYTHON_PARTS)
     ]
-    return [*python, *swift]
+    return [Suite("models", ["env", "JOBS=1", "docs/model/run.sh", "--short"]), *python, *swift]
 
 
 def tagged_suites(program: str) -> list[Suite]:
