@@ -51,11 +51,14 @@ def tagged_suites(program: str) -> list[Suite]:
 
 
 def python_suites() -> list[Suite]:
-    """The import of the frameworks takes seconds, so their files share a process if their names begin alike."""
+    """The import of the frameworks takes seconds, so their files share a process if their names begin alike.
+
+    Those of the releases mostly wait, and CI runs them last, so they are spread over the lanes.
+    """
     groups: dict[str, list[Path]] = defaultdict(list)
     for path in sorted(PYTHON_TESTS.rglob("test_*.py")):
         stem = path.name.removeprefix("test_")
-        letters = "" if "frameworks" not in path.parts else "released" if stem.startswith("released") else stem[:2]
+        letters = "" if "frameworks" not in path.parts else stem[:10] if stem.startswith("released") else stem[:2]
         groups[f"{path.parent.relative_to(PYTHON_TESTS.parent)}/test_{letters}*.py"].append(path)
     return [
         Suite(name, ["scripts/python-tests.sh", "--slow", *(str(path.resolve()) for path in paths)], "heavy")
