@@ -23,10 +23,10 @@ extension LockScripts {
               and $node.index == $arg.index then return 1 end
             return 0
         end
-        redis.call('DEL', $key.members)
         redis.call('HSET', $key.node, $nodeField.cluster, $arg.cluster, $nodeField.nodes, $arg.nodes, $
           $nodeField.index, $arg.index,
             $nodeField.maximumTTL, $arg.maximumTTL, $nodeField.prepared, $arg.run)
+        redis.call('DEL', $key.members)
         return 1
         """)
 
