@@ -29,7 +29,9 @@ def usual_suites(program: str) -> list[Suite]:
     tagged = find_tagged(tests)
     prefixes = tuple(one.prefix for one in tagged)
     modules = Counter(test.partition(".")[0] for test in tests if not test.startswith(prefixes))
-    modules["ReleasedTests"] = len(tests)  # It has few tests, but each one reads all releases.
+    # These have few tests, but each one starts programs, or reads all releases.
+    modules["HoldfastCommandsTests"] = len(tests) + 1
+    modules["ReleasedTests"] = len(tests)
     skipped = f"^({'|'.join(one.pattern for one in tagged)})"
     swift = [
         Suite(module, swift_tests(program, "--filter", f"^{module}\\.", "--skip", skipped), needs_tests=True)
@@ -40,7 +42,7 @@ def usual_suites(program: str) -> list[Suite]:
         Suite(f"python-{part + 1}", ["scripts/python-tests.sh", "--core", *files[part::PYTHON_PARTS]], needs_tests=True)
         for part in range(PYTHON_PARTS)
     ]
-    return [Suite("models", ["env", "JOBS=1", "docs/model/run.sh", "--short"]), *python, *swift]
+    return [swift[0], Suite("models", ["env", "JOBS=1", "docs/model/run.sh", "--short"]), *python, *swift[1:]]
 
 
 def tagged_suites(program: str) -> list[Suite]:
