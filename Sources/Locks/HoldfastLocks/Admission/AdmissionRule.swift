@@ -55,7 +55,7 @@ enum AdmissionRule {
         func belongs(to cluster: ClusterDescriptor) -> Bool { record.descriptor == cluster && isAtItsPlace }
     }
 
-    /// What the other nodes tell about one node.
+    /// The other nodes' facts that decide about one node.
     struct Peers: Sendable {
         /// The high-water marks of the *witnesses*: the other voters, and, if the node's data seem complete, also the
         /// other nodes whose data seem complete. No superseded server is among them.

@@ -2,7 +2,7 @@ import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
 
-/// What a client does about the superseded servers that it is connected to.
+/// Disconnects a client from superseded servers, and reports those that it still reaches.
 final class SupersededServers: Sendable {
     private static let interval: Duration = .seconds(3)
     /// How long the nodes keep a report. It spans several intervals.
