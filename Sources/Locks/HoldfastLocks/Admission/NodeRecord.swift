@@ -124,6 +124,12 @@ struct NodeRecord: Sendable {
     init() {}
 
     static func read(_ client: RedisClient, _ keys: LockKeys) async throws(RedisError) -> NodeRecord {
-        try NodeRecord(try await client.pipeline(queries(keys)), server: client.server)
+        // A pipeline is not sent again after a lost connection, and the record may change while it is read.
+        do throws(RedisError) {
+            return try NodeRecord(try await client.pipeline(queries(keys)), server: client.server)
+        } catch {
+            guard error.code == .disconnected else { throw error }
+            return try NodeRecord(try await client.pipeline(queries(keys)), server: client.server)
+        }
     }
 }
