@@ -12,7 +12,7 @@ FSYNC ?= never
 # Of make test-slow-short.
 MINUTES ?= 20
 # Of make search.
-IN ?= calls replay recovery spellings reads transactions chats
+IN ?= calls replay recovery trees spellings reads transactions chats
 SEEDS ?= 2000
 # Of make example.
 NAME = Chairs
@@ -154,8 +154,9 @@ test-jobs-long: setup ## the batteries on jobs at full length: 50 rounds of kill
 	@scripts/venv.sh rq
 	@HOLDFAST_LONG=1 scripts/test.sh --filter HoldfastJobsTests
 
-.PHONY: search search-calls search-replay search-spellings search-reads search-transactions search-chats
-search: ## the seeded searches at full length, or some: IN='calls replay recovery spellings reads transactions chats'
+.PHONY: search search-calls search-replay search-recovery search-trees search-spellings search-reads
+.PHONY: search-transactions search-chats
+search: ## the seeded searches at full length, or some: IN='calls replay recovery trees spellings reads transactions'
 	@$(MAKE) --no-print-directory $(addprefix search-,$(IN))
 
 search-calls: setup
@@ -164,11 +165,12 @@ search-calls: setup
 
 search-replay: SEARCH = search/test_replay_search.py
 search-recovery: SEARCH = search/test_recovery_search.py
+search-trees: SEARCH = search/test_tree_search.py
 search-spellings: SEARCH = search/test_spelling_search.py
 search-reads: SEARCH = search/test_read_search.py
 search-transactions: SEARCH = frameworks/test_strict_search.py
 search-chats: SEARCH = frameworks/test_chat_search.py
-search-replay search-recovery search-spellings search-reads search-transactions search-chats: setup
+search-replay search-recovery search-trees search-spellings search-reads search-transactions search-chats: setup
 	@scripts/build.sh --product holdfast
 	@scripts/build.sh --product transaction-player
 	@HOLDFAST_SEEDS=$(SEEDS) scripts/python-tests.sh tests/$(SEARCH)
