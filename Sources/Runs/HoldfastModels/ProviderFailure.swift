@@ -55,12 +55,18 @@ package struct ProviderFailure: Sendable {
         "OpenAIError",
     ]
 
-    package var verdict: Verdict {
+    private var refusal: ModelError? {
         let root = body?[0] ?? body
         let error = ReportedError(root?["error"]) ?? ReportedError(root)
-        if let status = status.flatMap({ $0 >= 300 ? $0 : nil }) ?? error?.status {
-            return ModelError.refused(status: status, message: error?.message ?? "", attempts: 1).verdict
-        }
+        let status = status.flatMap { $0 >= 300 ? $0 : nil } ?? error?.status
+        return status.map { .refused(status: $0, message: error?.message ?? "", attempts: 1) }
+    }
+
+    /// See ``ModelError/showsOutageAsProbe``.
+    package var showsOutageAsProbe: Bool { refusal?.showsOutageAsProbe ?? (verdict == .outage) }
+
+    package var verdict: Verdict {
+        if let refusal { return refusal.verdict }
         if isDisconnected || classes.contains(where: Self.lostConnections.contains) { return .outage }
         if classes.contains(where: Self.refusals.contains) { return .refusedInput }
         if isOwn || classes.contains(where: Self.finalClasses.contains) { return .final }
@@ -97,6 +103,10 @@ extension ModelError {
 
     /// Whether the same request may succeed later.
     package var isPassing: Bool { verdict == .outage }
+
+    /// Whether the run should wait, if this is the answer to a refused request without its newest input. The cause is
+    /// then the account or a setting, which somebody can repair meanwhile. No wait shortens a conversation.
+    package var showsOutageAsProbe: Bool { verdict != .final && !isTooLong }
 
     /// Whether the model cannot read so long a conversation.
     package var isTooLong: Bool {

@@ -7,9 +7,9 @@ extension AgentRuns {
         public let calls: [ToolCall]
     }
 
-    /// Creates a request from the first turns of a run. The request is independent of that run, which may continue or
-    /// be deleted. But if a workflow's run is parked when a fork with some of its steps starts, the fork replaces it.
-    /// It takes over the undos of those steps, the conversation, the parent and the events, and the id leads to it.
+    /// Creates a request from the first turns of a run. If that run has not completed, the start of the request ends it
+    /// for good, and the fork takes over the undos of the steps that it keeps. The fork of a parked workflow or of a
+    /// child also gets its conversation, its parent and its events, and its id leads to the fork.
     ///
     /// - Parameters:
     ///   - step: How many turns of the model, or steps of a workflow, to copy.
@@ -51,6 +51,7 @@ extension AgentRuns {
         }
         request.context.secrets = try await secrets(of: run)
         request.reads = try await store.reads(ofCopy: state.calls, in: request.thread)
+        request.originals.append(run)
         request.detach()
         // Nobody has begun the run, so it has no messages yet. The copy begins as the run would.
         if state.loop.messages.isEmpty {

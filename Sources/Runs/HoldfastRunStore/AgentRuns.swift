@@ -109,6 +109,9 @@ public struct AgentRuns: Sendable {
         return Started(id: begun.id, isNew: begun.isNew)
     }
 
+    /// A fork starts only if its original has not changed since it was read, and a worker may be executing that.
+    private static let triesOfFork = 50
+
     /// - Parameter execution: That of an ``Attachment`` which takes the run at once. Empty leaves it to the workers.
     package func start(
         _ request: RunRequest, id: String?, _ policy: ThreadPolicy, by: String, as execution: String,
@@ -119,9 +122,15 @@ public struct AgentRuns: Sendable {
         let required: RedisClient? = try await store.requiredPartition(for: request)
         let isDrawn: Bool = id == nil
         func create(_ id: String, in partition: RedisClient, _ token: String) async throws(RunError) -> Begun {
-            try await self.create(
-                request, in: store.part(in: partition), id: id, policy, by: by, as: execution, webhook: webhook,
-                reservation: token, isDrawn: isDrawn)
+            var triesLeft = Self.triesOfFork
+            while true {
+                triesLeft -= 1
+                let begun = try await self.create(
+                    request, in: store.part(in: partition), id: id, policy, by: by, as: execution, webhook: webhook,
+                    reservation: token, isDrawn: isDrawn, mayRetry: triesLeft > 0)
+                if let begun { return begun }
+                try? await client.runtime.sleep(for: .milliseconds(100))
+            }
         }
         guard let id else {
             let partition: RedisClient = if let required { required } else { await client.availablePartition() }
@@ -152,10 +161,11 @@ public struct AgentRuns: Sendable {
 
     /// Starts a run in one partition.
     /// - Parameter reservation: The token of an `IDReservation`, or empty if the id needs none.
+    /// - Returns: nil if the caller should try a fork again.
     private func create(
         _ request: RunRequest, in store: RunStore, id: String, _ policy: ThreadPolicy, by: String, as execution: String,
-        webhook: String?, reservation: String, isDrawn: Bool
-    ) async throws(RunError) -> Begun {
+        webhook: String?, reservation: String, isDrawn: Bool, mayRetry: Bool
+    ) async throws(RunError) -> Begun? {
         // A run that has begun needs its children to end.
         do { if request.parent == nil { try await store.client.checkEviction() } } catch { throw .store(error) }
         var request: RunRequest = request
@@ -167,8 +177,9 @@ public struct AgentRuns: Sendable {
         let digest: String = RunNames.digest(request.identity.text)
         let trace: [UInt8] = request.startTrace(of: id)
         let isOfCall = request.inherited != nil
-        let prepared = try await store.takeover(by: id, request)
-        if let prepared { request = prepared.takeover.request }
+        let prepared = try await takeover(by: id, request, in: store)
+        request = prepared?.request ?? request
+        let deadline = request.limits.deadline.map { $0 + (request.delay ?? .zero) }
         let reply = try await store.write(RunScripts.create) { sealer in
             RunScripts.Create.arguments {
                 switch $0 {
@@ -192,6 +203,7 @@ public struct AgentRuns: Sendable {
                 case .idOrigin: isDrawn ? "drawn" : request.isUnnamed ? "generated" : "chosen"
                 case .eventKeys: RedisArgument(request.eventKeys.joined(separator: " "))
                 case .takeover: prepared?.argument(for: id, sealer) ?? ""
+                case .deadline: deadline.map { RedisArgument($0.seconds) } ?? ""
                 }
             } + sealer.attachments(request.attachments, of: id)
         } answering: { kind, archived in
@@ -215,7 +227,9 @@ public struct AgentRuns: Sendable {
         case ("orphan", _): throw .wrongState("the run \(request.parent ?? "") is ending, and starts no other run")
         case ("limit", _): throw .wrongState("the limit of runs that this task may start is reached")
         case ("changed", _):
-            throw .wrongState("the run \(request.originals.last ?? "") has changed or is cancelled: fork it again")
+            if case .refusal(_, let reason, let isFinal)? = prepared, isFinal || !mayRetry { throw .wrongState(reason) }
+            if mayRetry { return nil }
+            throw .wrongState("the run \(request.originals.last ?? "") keeps changing: fork it when it waits")
         case ("other", _): throw .otherRequest(run: id)
         default: throw .damaged("the store gave an unknown reply")
         }

@@ -1,5 +1,7 @@
 import HoldfastAgents
 import HoldfastJobs
+import HoldfastLocks
+import HoldfastTesting
 import HoldfastWorkflows
 import TestWorld
 import Testing
@@ -39,6 +41,45 @@ import Testing
             #expect(try await fixture.runs.resume("r", workflow).status == .failed)
             await #expect(throws: RunError.self) { try await fixture.runs.fork("r", at: 2, adding: []) }
             #expect(log.all.count == 2)
+        }
+    }
+
+    @Test(arguments: [true, false])
+    func aCompletedChildIsUndoneOrListed(hasUndo: Bool) async throws {
+        try await TestCluster.with { cluster in
+            let flight = Workflow("flight") { (run, _: String) in try await run.all([booking("seat")]) }
+            let trip = Workflow("trip") { (run, _: String) in
+                if hasUndo {
+                    try await run.child(flight, "go", undo: { codes, _ in log.add("\(codes)") })
+                } else {
+                    try await run.child(flight, "go")
+                }
+                throw Trouble()
+            }
+            var handlers = HandlerRegistry()
+            cluster.runs.serve(in: &handlers, workflows: trip, flight)
+            try await cluster.withWorker(handlers) {
+                _ = try await cluster.runs.start(trip, "go", id: "r")
+                _ = try await cluster.end(of: "r")
+            }
+            let states = try await cluster.runs.effects.list(EffectFilter(EffectScope(tool: "seat"))).effects.map(
+                \.state)
+            #expect(try await cluster.runs.end(of: "r")?.notUndone == (hasUndo ? [] : ["seat"]))
+            #expect(log.all == (hasUndo ? [#"["SEAT"]"#] : []) && states == [hasUndo ? .undone : .done])
+        }
+    }
+
+    @Test func aCancellationEndsTheWaitForALock() async throws {
+        try await TestCluster.with { cluster in
+            let trip = Workflow("trip") { (run, _: String) in
+                _ = try await run.all([booking("flight")])
+                try await ClientCall.unrecorded { _ = try await cluster.runs.cancel("r") }
+                try await cluster.locks.withLock("seat", wait: .forever) { _ in log.add("held") }
+            }
+            let lease = try await cluster.locks.acquire("seat", ttl: .seconds(60))
+            #expect(try await cluster.runs.run(trip, "go", id: "r").status == .cancelled)
+            #expect(log.all == ["FLIGHT r:2:0"])
+            await cluster.locks.release(lease)
         }
     }
 

@@ -32,12 +32,11 @@ def test_a_fork_keeps_no_step_that_was_undone(client, sell, log, end):
     until_waiting(order := sell.start())
     end(copy := client.fork(order, at=2))
     copy.wait(PATIENCE)
-    assert log == ["paid"], "a copy does not undo what it has not done"
-    end(order)
-    order.wait(PATIENCE)
-    with pytest.raises(hf.WrongState, match="fork it before those steps"):
-        client.fork(order, at=2)
-    until_waiting(client.fork(order, at=1))
+    assert (log, order.status()) == (["paid", "refunded"], "cancelled"), "the copy has taken the undo over"
+    for undone, advice in ((copy, "fork it before those steps"), (order, "has undone its call pay")):
+        with pytest.raises(hf.WrongState, match=advice):
+            client.fork(undone, at=2)
+    until_waiting(client.fork(copy, at=1))
     assert log == ["paid", "refunded", "paid"]
 
 

@@ -16,7 +16,9 @@ extension BridgeSession {
             failure.count()
             return failure
         }
-        return .string(ProviderFailure.verdict(on: failures).rawValue)
+        guard fields.flag("probe") else { return .string(ProviderFailure.verdict(on: failures).rawValue) }
+        let verdict: ProviderFailure.Verdict = failures.contains(where: \.showsOutageAsProbe) ? .outage : .final
+        return .string(verdict.rawValue)
     }
 
     /// - Returns: the whole seconds to wait before the next request, or null if the run should fail.

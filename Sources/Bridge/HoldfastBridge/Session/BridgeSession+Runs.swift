@@ -87,7 +87,8 @@ import HoldfastWorkflows
 //   `so_far`: of what the store has now), or false after 256 KiB: ask again.
 // - `model.verdict`. Fields: `failures`, one for each model that was asked: its `status`, its `body` as a text, the
 //   exception's `classes`, and whether a socket was `disconnected`, the answer had `begun`, or the application's `own`
-//   code has raised it. Reply: `outage`, `refused_input` or `final`.
+//   code has raised it; `probe` if the request was a refused one without its newest input. Reply: `outage`,
+//   `refused_input` or `final`.
 // - `run.outage`. Fields: `pauses` and seconds `waited` since a model's last answer, `retry_after`. Reply: the seconds
 //   to wait, or null to give up.
 // - `run.request`. Fields: `run`, `name`, `data`, `key`, `timeout`. Reply: `answer` or `refusal`; null after the
@@ -95,6 +96,9 @@ import HoldfastWorkflows
 // - `run.published`, `run.value`. Fields: `run`; for one value, `name` and `timeout`. Reply: the values by their
 //   names; `value`, or null after the timeout.
 // - `run.send`. Fields: `run`, `name`, `data`, `key`. Reply: whether the event is new.
+//
+// A request that waits may name the `waiter`: the execution whose code has sent it. It then fails with `suspended` when
+// that run is cancelled. The request `lock` does so only until it has the lock.
 //
 // The `clock` requests move the clock of a test whose processes have the same file in `HOLDFAST_TEST_CLOCK`.
 
@@ -124,9 +128,8 @@ extension BridgeSession {
         if info.status == .waiting { report["questions"] = try await questions(of: run) }
         report["unserved"] = .bool(await !runs.unserved(among: [info]).isEmpty)
         if !info.status.isOver { report["obstacle"] = .text(try await runs.obstacle(of: run)) }
-        // A run that has ended cannot be cancelled.
         if [.queued, .waiting, .failed].contains(info.status), let actions = try await runs.recovery(of: run)?.actions {
-            report["actions"] = .array(actions.filter { !info.status.isOver || $0 != .cancel }.map(\.json))
+            report["actions"] = .array(actions.map(\.json))
         }
         if info.status == .running, let stall = try await runs.stall(of: run) { report["obstacle"] = .string(stall) }
         return .object(report)

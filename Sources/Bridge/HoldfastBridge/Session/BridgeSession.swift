@@ -94,6 +94,7 @@ package final class BridgeSession: Sendable {
         case "answer": peer.answered(message)
         case "steps": try executions.ask(message, peer)
         case "turn": try executions.report(message)
+        case "callback": try executions.reportAnswer(message)
         case "emit": try emit(message)
         case "void": try executions.output(of: message)?.void(try message.text("part"))
         case "cleanup": try executions.cleanUp(message, peer)
@@ -115,7 +116,9 @@ package final class BridgeSession: Sendable {
         requests.withLock { $0[request.id] = request }
         request.start(on: executor, runtime) {
             let result: Result<JSONValue, any Error>
-            do { result = .success(try await self.perform(operation, request)) } catch { result = .failure(error) }
+            do { result = .success(try await self.performForWaiter(operation, request)) } catch {
+                result = .failure(error)
+            }
             self.requests.withLock { $0[request.id] = nil }
             if request.isExpired {
                 return self.peer.fail(
@@ -125,6 +128,15 @@ package final class BridgeSession: Sendable {
             case .success(let value): self.peer.reply(to: request.id, value)
             case .failure(let error): self.peer.fail(request.id, BridgeError(error))
             }
+        }
+    }
+
+    private func performForWaiter(_ operation: String, _ request: OpenRequest) async throws -> JSONValue {
+        guard let waiter = try request.fields.optionalInteger("waiter") else {
+            return try await perform(operation, request)
+        }
+        return try await executions.unlessCancelled(waiter, isWaiting: { request.lease == nil }) {
+            try await self.perform(operation, request)
         }
     }
 

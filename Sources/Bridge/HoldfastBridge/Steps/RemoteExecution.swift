@@ -86,6 +86,11 @@ import Synchronization
 //     - `last_event` is the `entry` of the last event that the code has received. If the run continues as a new run,
 //       that run gets the later events, and also those whose `entry` is in `unused_events`.
 //     - The events named in `unread_events` are not passed on. They are only listed in the run's end.
+// 15. Report the answer of a framework's callback in a message `callback`, with `execution`, `key` and `value`. It is
+//     recorded together with the next new step. The event `execute` has these `answers` by their keys, or null if the
+//     run has no step yet.
+// 16. If a tool has refused its call, and your answer has a result all the same, put the reason into `refusal` of its
+//     `type`. Leave that out if the attempt has `may_have_acted`.
 //
 // Independent steps:
 //
@@ -143,6 +148,9 @@ final class RemoteExecution: Sendable {
 
     private var peer: Peer { context.peer }
     var output: RemoteOutput? { state.withLock { $0.output } }
+
+    /// Nil before the code begins, and once it can take no more steps.
+    var begun: (driver: StepDriver, channel: StepChannel)? { state.withLock { $0.open } }
 
     /// - Parameter request: The request that gets the events of this execution.
     init(for request: Int64, _ mode: Mode, _ context: StepContext) {
@@ -231,6 +239,8 @@ final class RemoteExecution: Sendable {
 
     func report(_ turn: ReportedTurn) { state.withLock { $0.open?.channel }?.post(turn) }
 
+    func report(_ answer: CallbackAnswer) { state.withLock { $0.open?.channel }?.post(answer) }
+
     func noteStuck(inquiry: Int) { state.withLock { $0.open?.channel }?.noteStuck(inquiry: inquiry) }
 
     func isPatched(_ name: String) throws(BridgeError) -> Bool {
@@ -273,6 +283,7 @@ final class RemoteExecution: Sendable {
             isInspected: peer.isInspected.load(ordering: .relaxed)
         ) { [peer, request] in peer.send($0, execution: number, of: request) }
         let token: Int64 = await driver.token
+        let answers = await driver.answers
         let parameters: JSONValue = wanted.kind?.parameters.map { .texts($0) } ?? .null
         let trace: [String: String] = (TraceCarrier.current() ?? wanted.trace)?.headers ?? [:]
         state.withLock { ($0.open, $0.token, $0.output) = ((driver, channel), token, RemoteOutput(driver)) }
@@ -287,6 +298,7 @@ final class RemoteExecution: Sendable {
                 "original_thread": .text(wanted.originalThread), "framework": .text(wanted.kind?.framework),
                 "due": wanted.due.map { .number($0.seconds) } ?? .null,
                 "context": .object(wanted.context.all.mapValues { .string($0) }),
+                "answers": answers.map(JSONValue.object) ?? .null,
                 "unfit_requests": .texts(driver.unfitRequests.sorted()),
                 "masks": .array(
                     driver.mask.forms.map { [.string($0.text), .string($0.mask)] }),

@@ -35,7 +35,23 @@ final class RemoteExecutions: Sendable {
         try await execution(of: message)?.isOwner(unlessCancelled: message.flag("unless_cancelled")) == true
     }
 
+    /// See ``StepDriver/unlessCancelled(_:isWaiting:_:)``.
+    func unlessCancelled(
+        _ execution: Int64, isWaiting: @Sendable () -> Bool, _ wait: @escaping @Sendable () async throws -> JSONValue
+    ) async throws -> JSONValue {
+        guard let (driver, channel) = state.withLock({ $0.open[execution] })?.begun else { return try await wait() }
+        guard let value = try await driver.unlessCancelled(channel, isWaiting: isWaiting, wait) else {
+            throw BridgeError.suspended
+        }
+        return value
+    }
+
     func report(_ message: Fields) throws(BridgeError) { try execution(of: message)?.report(try message.turn()) }
+
+    func reportAnswer(_ message: Fields) throws(BridgeError) {
+        try execution(of: message)?.report(
+            CallbackAnswer(key: try message.text("key"), value: message["value"] ?? .null))
+    }
 
     func noteStuck(_ message: Fields) throws(BridgeError) {
         try execution(of: message)?.noteStuck(inquiry: Int(try message.integer("inquiry")))

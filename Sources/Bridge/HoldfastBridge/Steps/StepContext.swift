@@ -179,7 +179,9 @@ struct StepContext: Sendable {
         order.blocksCode = step.flag("blocks_loop")
         if var described = step["undo"].map(Fields.init) {
             described.isOfEarlierRun = step.isOfEarlierRun
-            order.undo = try undo(described, arguments, of: order.tool.rules, for: request, openRequest: openRequest)
+            order.undo = try undo(
+                described, kind == "run" ? described["arguments"] ?? [:] : arguments, of: order.tool.rules,
+                for: request, openRequest: openRequest)
             order.undoReference = described["reference"]
         }
         return order
@@ -316,6 +318,7 @@ extension ToolContext {
         if !expectedTags.isEmpty { fields["tags"] = .array(expectedTags.map { JSONValue(texts: $0) }) }
         if access?.restsOnReads == true { fields["checked"] = true }
         if access?.isAgain == true { fields["again"] = true }
+        if mayHaveActed { fields["may_have_acted"] = true }
         fields["origin"] = origin?.json
         fields["started_in"] = startingCall?.json
         fields["bounds"] = bounds?.json

@@ -132,9 +132,9 @@ struct AgentFork: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "fork", abstract: "Start a new run with the first turns of an existing run.",
         discussion: """
-            The tool calls of those turns are listed and not repeated; their effects stay. The new run is executed in \
-            this terminal, or with --detach by workers. For a workflow, --at names the position of a step, which is \
-            the number before the dot in 'holdfast agent show'.
+            The tool calls of those turns are listed and not repeated; their effects stay. If the existing run has not \
+            completed, it ends for good. The new run is executed in this terminal, or with --detach by workers. For \
+            a workflow, --at names the position of a step, which is the number before the dot in 'holdfast agent show'.
 
             Examples:
               holdfast agent fork pay-7 --at 3

@@ -81,12 +81,13 @@ struct AgentShow: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let (listed, entries, questions, blocked, unserved) = try await connection.withAgentRuns { runs in
+        let (listed, entries, questions, blocked, unserved, parked) = try await connection.withAgentRuns { runs in
             let entries = try await runs.entries(of: id)
             let blocked: [String] = try await runs.runs(blockedBy: id)
             let listed: [ListedRun] = try await runs.listed([id])
             let unserved: [RunInfo] = await runs.unserved(among: listed.map(\.info))
-            return (listed.first, entries, try await runs.approvals(of: id), blocked, unserved)
+            let parked = listed.first?.info.status.isOver == false ? try await runs.parkedChild(of: id) : nil
+            return (listed.first, entries, try await runs.approvals(of: id), blocked, unserved, parked)
         }
         guard let listed else { throw CommandFailure("the run \(id) was deleted while it was read") }
         let info: RunInfo = listed.info
@@ -112,6 +113,7 @@ struct AgentShow: AsyncParsableCommand {
         for question in questions where question.run != id {
             try Output.standard.line("a run below it asks about \(question.question.tool): \(question.id)".visible)
         }
+        if let parked { try Output.standard.line("its child \(parked.id) is parked: \(parked.reason)".visible) }
         if !blocked.isEmpty {
             try Output.standard.line("runs that wait for its open write: \(blocked.joined(separator: ", "))".visible)
         }

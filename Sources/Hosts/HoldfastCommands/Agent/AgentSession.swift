@@ -127,7 +127,7 @@ struct AgentOutcome: Sendable {
             throw CommandFailure("the run \(info.id) has completed, but \(printFailure)")
         }
         if let end {
-            let advice = end.status == .cancelled ? nil : resumption.map { "; resume it with: \($0)" }
+            let advice = end.status == .cancelled || !end.mayResume ? nil : resumption.map { "; resume it with: \($0)" }
             throw CommandFailure("the run \(info.id) \(end.outcome)\(advice ?? "")")
         }
         guard isKept else {

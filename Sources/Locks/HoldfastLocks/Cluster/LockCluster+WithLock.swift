@@ -73,7 +73,11 @@ extension LockCluster {
             }
             return try await outcome(under: outer, result)
         }
-        return try await holdObserved(try await take(request, wait: wait), atMost: holdAtMost, body)
+        guard let observer = Self.blockObserver else {
+            return try await hold(try await take(request, wait: wait), atMost: holdAtMost, body)
+        }
+        let lease = try await observer.wait { try await self.take(request, wait: wait) }
+        return try await holdObserved(lease, atMost: holdAtMost, body)
     }
 
     /// Waits for a reentrant block's turn. The lock is the caller's already, so only `.upTo` limits that wait.

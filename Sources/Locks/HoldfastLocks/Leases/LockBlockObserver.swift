@@ -3,6 +3,9 @@ package protocol LockBlockObserver: Sendable {
     /// Whether the caller is in a block with which the workflow's code has taken this lease.
     func hasEntered(_ lease: Lease) -> Bool
 
+    /// Takes a lock, unless the run is cancelled while it waits.
+    func wait(for acquisition: @escaping @Sendable () async throws -> Lease) async throws -> Lease
+
     /// Calls `body` while the lease is held.
     /// - Parameter revoke: Frees the lock of a body that will never return.
     func observe<Value: Sendable>(

@@ -113,7 +113,7 @@ extension CallExecutor {
             apply(try await journal.news())
             return false
         }
-        for entry in events { state.apply(entry.event, at: runtime.wallTime) }
+        for entry in events { state.apply(entry, at: runtime.wallTime) }
         // A write that was repeated after a lost reply may have been overtaken by a cancellation.
         apply(try await journal.news())
         guard Task.isCancelled || state.calls.cancellation != nil else {
@@ -270,6 +270,7 @@ extension CallExecutor {
         if state.calls.caller == .program || call.isApproved { context.resultType = AttemptType() }
         if order.tool.isDelegating, let request = state.request {
             context.parent = RunParent(request, state.summary)
+            if call.wanted.isUndoable { context.parent?.bequest.undoers.append(run) }
             context.parent?.bequest.hasStrictReads = state.calls.mayHaveStrictReads(index, order, request)
         }
         if order.tool.isDelegating, !order.tool.effect.isRepeatable {

@@ -21,6 +21,7 @@ extension CallExecutor {
         var end: RunEnd = wanted
         if let reason = state.calls.cancellation {
             end = RunEnd(cancelledBecause: reason, text: wanted.text)
+            if wanted.hasUndone, wanted.status == .cancelled { end.reason = wanted.reason }
             end.notUndone = wanted.notUndone
             end.unfinished = wanted.unfinished
             end.hasUndone = wanted.hasUndone
@@ -30,14 +31,14 @@ extension CallExecutor {
         if let successor { (end.successor, end.reason) = (successor.id, "continued as \(successor.id)") }
         end.unused = wanted.unused + (successor == nil ? state.unread : []) + state.calls.unusedApprovals
         if end.status != .completed, state.request?.parent != nil || state.request?.undoes != nil {
-            end.effects = state.calls.effects(isPure: isPure, undone: state.undone)
+            end.effects = state.effects { isPure($0.wanted.tool) }
         }
         if end.status == .failed, end.effects != nil, state.calls.caller == .program {
             end.conflict = state.calls.current.lazy.compactMap(\.refusal).first
         }
         // The parent must not take this end for a failure without any effect.
         if state.request?.link != nil { end.effects?.done.insert("the steps of the runs that it continues", at: 0) }
-        end.unfinished = state.unfinishedWork(at: end, openEffects: journal.effects.openCalls, isPure: isPure)
+        state.addUnfinishedWork(to: &end, of: run, isPure: isPure)
         let last: RunEvent = .finished(end)
         var finished: State = state
         finished.apply(last, at: runtime.wallTime)
@@ -62,7 +63,7 @@ extension CallExecutor {
     /// Cancels the runs and the waiting jobs that calls still wait for, and records the results that have arrived, so
     /// that no later run repeats their calls.
     /// - Parameter sparingRuns: Set if the run ends without undoing anything. A cancelled child would undo its steps.
-    private mutating func abandonWaits(
+    mutating func abandonWaits(
         _ orders: [CallOrder], because reason: String, sparingRuns: Bool
     ) async throws(RunError) {
         for (index, call) in state.calls.current.enumerated() {

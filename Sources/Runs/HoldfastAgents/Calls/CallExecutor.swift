@@ -119,7 +119,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
 
     mutating func record(_ entry: JournalEvent, marks: [EntryMark] = []) {
         if !journal.hasPending { writeTime = runtime.now.advanced(by: Self.writeDelay) }
-        state.apply(entry.event, at: runtime.wallTime, details: entry.details)
+        state.apply(entry, at: runtime.wallTime)
         var marks = marks
         if case .ended(let place, .succeeded(let result), _) = entry.event {
             if let mark = Publications.mark(of: state.calls[place].wanted, result: result) { marks.append(mark) }
@@ -158,7 +158,10 @@ struct CallExecutor<State: RunProjection>: Sendable {
         // The run's group may be waiting for its attempt, so the run must not sleep as a member.
         if parking == nil { try await unpark() }
         if case .written = try await journal.suspend(event, until: due, after: known, summary: state.summary) {
-            if let parking { await journal.park(parking) }
+            if var parking {
+                parking.tenant = RunNames.digest(JSONValue(texts: state.request?.effectContext ?? [:]).text)
+                await journal.park(parking)
+            }
             return true
         }
         apply(try await journal.news())

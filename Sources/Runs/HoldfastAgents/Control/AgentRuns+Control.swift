@@ -38,10 +38,7 @@ extension AgentRuns {
                 try await reopen(run, turns: turns, by: by)
             }
         }
-        if try await entries(of: latest(of: run)).undoProgress == .finished {
-            throw .wrongState(
-                "the steps of the run \(run) were undone or cleaned up, so it cannot go on: start a new run")
-        }
+        if let reason = try await obstacleToResuming(latest(of: run)) { throw .wrongState(reason) }
         try await reactivate(run, turns: turns, by: by)
     }
 
@@ -68,6 +65,7 @@ extension AgentRuns {
         case ("ok", _): Audit.record(.resume, run: run, by: by)
         case ("none", _): throw Self.notFound(run)
         case ("completed", _): throw .wrongState("the run \(run) has completed: start another one in its thread")
+        case ("forked", let fork): throw .wrongState(Self.advice(on: run, forkedAs: fork))
         case ("live", let status): throw .wrongState("the run \(run) is \(status), and has not ended")
         case ("changed", _): throw .wrongState("the run \(run) has changed meanwhile: look at it again")
         case ("secrets", _):

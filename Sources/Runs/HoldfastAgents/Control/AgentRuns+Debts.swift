@@ -7,11 +7,17 @@ extension AgentRuns {
         let notes = try await effects.notes(of: runs.filter(\.status.isOver).map(\.id))
         let active = Dictionary(runs.filter { !$0.status.isOver }.map { ($0.id, $0) }) { $1 }
         for run in runs {
-            let own =
-                run.status.isOver
-                ? try await owed(byEnded: run, hasNote: notes[run.id] != nil)
-                : try await owed(byActive: run.id, beside: Set(active.keys))
-            if !own.isEmpty { debts[run.id] = own }
+            guard run.status.isOver else {
+                let own = try await owed(byActive: run.id, beside: Set(active.keys))
+                if !own.isEmpty { debts[run.id, default: []] += own }
+                continue
+            }
+            for work in try await owed(byEnded: run, hasNote: notes[run.id] != nil) {
+                debts[run.id, default: []].append(work.summary)
+                // An operator needs the child's journal to undo its effect.
+                guard let child = work.effect.flatMap(Self.run(ofCall:)) else { continue }
+                debts[child, default: []].append("the run \(run.id) has not undone its call \(work.tool)")
+            }
         }
         // A cancellation goes down from a parent to its children, and a parent needs their results.
         func line(_ id: String) -> [String] {
@@ -32,8 +38,8 @@ extension AgentRuns {
         return debts
     }
 
-    private func owed(byEnded run: RunInfo, hasNote: Bool) async throws(RunError) -> [String] {
-        if hasNote { return try await effects.unfinished(of: run.id)?.work.map(\.summary) ?? [] }
+    private func owed(byEnded run: RunInfo, hasNote: Bool) async throws(RunError) -> [UnfinishedWork] {
+        if hasNote { return try await effects.unfinished(of: run.id)?.work ?? [] }
         guard run.status != .completed else { return [] }
         // Releases before 0.7.0 have left no note.
         let end: RunEnd?
@@ -42,21 +48,20 @@ extension AgentRuns {
             return []
         }
         guard let end, end.unfinished.isEmpty else { return [] }
-        return end.notUndone.map { UnfinishedWork(.undo, tool: $0).summary }
+        return end.notUndone.map { UnfinishedWork(.undo, tool: $0) }
     }
 
     /// - Parameter others: The owner's active runs, which undo their steps when they are cancelled.
     private func owed(byActive run: String, beside others: Set<String>) async throws(RunError) -> [String] {
-        let entries = try await store.holding(run).entries(of: run)
-        let calls = CallTable(entries)
-        guard calls.cancellation == nil, case .created(let request)? = entries.first?.event else { return [] }
-        let approved = calls.pendingApprovedCalls.map { "it has yet to make the approved call \($0.wanted.tool)" }
+        guard let account = try await effects.account(of: run), !account.isCancelled else { return [] }
+        let request = account.request
+        let approved = account.pendingApprovedTools.map { "it has yet to make the approved call \($0)" }
         guard request.parent == nil, let key = request.startedIn?.key, let starter = Self.run(ofCall: key) else {
             return approved
         }
-        let effect = try await effects.effects(of: starter).first { $0.id == key }
+        let effect = try await effects.effects(of: starter).first { $0.key == key }
         if let effect, effect.state == .undone || effect.onlyStarts { return approved }
-        if effect?.isUndoneByRun == true, others.contains(starter) { return approved }
+        if let undoer = effect?.undoer, others.contains(undoer.run) { return approved }
         return approved + ["it carries out \(effect?.tool ?? "a call") of the run \(starter)"]
     }
 }

@@ -3,9 +3,9 @@ import HoldfastRedis
 import HoldfastRuntime
 
 extension AgentRuns {
-    /// Deletes an owner's runs and the runs below them, with their attachments, conversations, checkpoints, jobs and
-    /// schedules. A thread's name also means the threads that frameworks know by it. `HoldfastDocuments` has a form of
-    /// this function that also deletes facts.
+    /// Deletes an owner's runs and the runs that they started, with their attachments, conversations, checkpoints, jobs
+    /// and schedules. A thread's name also means the threads that frameworks know by it. `HoldfastDocuments` has a form
+    /// of this function that also deletes facts.
     ///
     /// Active runs are cancelled first, see ``cancel(_:reason:by:)``. It is safe to repeat the call.
     ///
@@ -55,11 +55,7 @@ extension AgentRuns {
     }
 
     private func stepsToUndo(of run: String) async throws(RunError) -> [String] {
-        let entries: [RunEntry] = try await store.holding(run).entries(of: run)
-        guard entries.haveUndoableSteps else { return [] }
-        var state = StepState()
-        for entry in entries { state.apply(entry) }
-        return state.undoable.map(\.call.tool)
+        try await effects.account(of: run)?.stepsToUndo ?? []
     }
 
     /// An owner, and for a thread also the threads that frameworks know by its name.
@@ -137,26 +133,16 @@ extension AgentRuns {
         return existed
     }
 
-    /// Parents come before their children.
+    /// The owner's runs, and all that they have led to. Each comes after the run through which it is found.
     private func runs(of owner: RunOwner) async throws(RunError) -> [RunInfo] {
-        var (found, seen): ([RunInfo], Set<String>) = ([], [])
-        var filters: [RunFilter] = [owner.filter]
-        while let filter = filters.popLast() {
-            var cursor: String?
-            repeat {
-                let page: RunPage = try await find(filter, before: cursor, limit: 500)
-                for run in page.runs.map(\.info) where seen.insert(run.id).inserted {
-                    found.append(run)
-                    // Children and undos inherit the context, but not the thread.
-                    guard case .thread = owner else { continue }
-                    found += try await effects.undoRuns(of: run.id)
-                    var children: RunFilter = RunFilter()
-                    children.parent = run.id
-                    filters.append(children)
-                }
-                cursor = page.next
-            } while cursor != nil
-        }
+        var tree = Effects.Tree(roots: try await effects.allRuns(matching: owner.filterWithStartedRuns).map(\.info.id))
+        tree.mostRuns = .max
+        tree.excludes = { !owner.mayOwn($0) }
+        let ids = try await effects.account(of: tree).runs
+        var found = try await listed(ids).map(\.info)
+        // An undo inherits the context, but not the thread.
+        guard case .thread = owner else { return found }
+        for id in ids { found += try await effects.undoRuns(of: id) }
         return found
     }
 

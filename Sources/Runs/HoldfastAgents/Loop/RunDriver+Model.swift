@@ -66,22 +66,25 @@ extension RunDriver {
                 executor.record(relief)
                 return false
             }
-            if error.verdict == .refusedInput, await isAcceptedWithoutInput(request) {
-                refusedCount = request.messages.count
+            var isOutage = error.isPassing
+            if error.verdict == .refusedInput, state.request?.thread != nil || outage > .zero {
+                let failure = await failureWithoutInput(request)
+                if failure == nil { refusedCount = request.messages.count }
+                isOutage = failure?.showsOutageAsProbe == true
             }
             let reasons = ["\(error)"] + otherFailures.withLock { $0 }
-            return try await waitOut(error, reason: reasons.joined(separator: "; "))
+            return try await waitOut(error, isOutage: isOutage, reason: reasons.joined(separator: "; "))
         }
     }
 
     /// Providers refuse an empty account or a wrong setting with the same status as an input. So the conversation loses
     /// its newest input only if the same request succeeds without it.
-    private func isAcceptedWithoutInput(_ refused: ModelRequest) async -> Bool {
-        guard state.request?.thread != nil else { return false }
+    private func failureWithoutInput(_ refused: ModelRequest) async -> ModelError? {
         var probe = refused
         probe.messages = RefusedInput.probe(for: refused.messages) { agent.tools[$0]?.rules.isRead == true }
         probe.onRetry = nil
-        return (try? await agent.model.complete(probe)) != nil
+        do { _ = try await agent.model.complete(probe) } catch { return error }
+        return nil
     }
 
     /// - Returns: whether the run waits without a worker.
@@ -202,9 +205,9 @@ extension RunDriver {
     }
 
     /// Lets the run wait if the model may answer later. Ends the run otherwise.
-    private mutating func waitOut(_ error: ModelError, reason: String) async throws(RunError) -> Bool {
+    private mutating func waitOut(_ error: ModelError, isOutage: Bool, reason: String) async throws(RunError) -> Bool {
         let next: Duration? = ModelOutage(pauses: state.outages).pause(retryAfter: nil, limit: outage)
-        guard error.isPassing, let pause = next else {
+        guard isOutage, let pause = next else {
             state.end(.failed, reason)
             return false
         }

@@ -14,6 +14,7 @@ package final class StepChannel: Sendable {
     private let send: @Sendable (CodeReply) -> Void
     private let sequencer: Mutex<StepSequencer>
     private let turns: Mutex<[ReportedTurn]> = Mutex([])
+    private let answers = Mutex<[CallbackAnswer]>([])
 
     /// - Parameter send: Is called under a lock, which keeps the replies in order. It must not block.
     init(
@@ -41,6 +42,9 @@ package final class StepChannel: Sendable {
         turns.withLock { $0.append(turn) }
         news.signal()
     }
+
+    /// The answer is written together with the next step.
+    package func post(_ answer: CallbackAnswer) { answers.withLock { $0.append(answer) } }
 
     /// See ``StepSequencer/isIdle``.
     package var isIdle: Bool { sequencer.withLock { $0.isIdle } }
@@ -88,6 +92,8 @@ package final class StepChannel: Sendable {
     func unwindFromHeldStep() -> Bool { change { $0.unwindFromHeldStep() } }
 
     func takeTurns() -> [ReportedTurn] { turns.withLock { exchange(&$0, with: []) } }
+
+    func takeAnswers() -> [CallbackAnswer] { answers.withLock { exchange(&$0, with: []) } }
 
     func lacksResults(of state: StepState) -> Bool { sequencer.withLock { $0.known } < state.history.entries.count }
 

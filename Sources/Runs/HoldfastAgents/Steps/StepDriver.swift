@@ -1,5 +1,6 @@
 package import HoldfastRuntime
 import HoldfastValues
+import Synchronization
 
 /// Passes the steps that a workflow's code asks for to the run's journal and to their tools.
 package actor StepDriver {
@@ -74,6 +75,33 @@ package actor StepDriver {
         if let suspect { await suspect.store.vacateSuspectPlace(of: suspect.job, at: suspect.worker) }
     }
 
+    /// Waits for something outside of the run, such as a lock or another run, unless the run is cancelled first.
+    /// A replay must get to the end of the journal to learn the undos, so its waits go on.
+    /// - Parameter isWaiting: False once `wait` has got what it has waited for, and only holds that.
+    /// - Returns: nil if the cancellation has ended the wait.
+    package nonisolated func unlessCancelled<Value: Sendable>(
+        _ channel: StepChannel, isWaiting: @Sendable () -> Bool = { true },
+        _ wait: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value? {
+        let news = WakeUp()
+        let result = Mutex<Result<Value, any Error>?>(nil)
+        let task = runtime.own {
+            let outcome: Result<Value, any Error>
+            do { outcome = .success(try await wait()) } catch { outcome = .failure(error) }
+            result.withLock { $0 = outcome }
+            news.signal()
+        }
+        var isCancelled = false
+        while result.withLock({ $0 == nil }), !isCancelled, !Task.isCancelled {
+            await news.wait(until: runtime.now.advanced(by: .milliseconds(100)), runtime)
+            isCancelled = stop.isRequested && isWaiting() && channel.unreached == nil
+        }
+        await task.end()
+        guard let outcome = result.withLock({ $0 }) else { preconditionFailure("the wait has ended") }
+        if isCancelled, case .failure = outcome { return nil }
+        return try outcome.get()
+    }
+
     /// The output of the step that the caller runs in, or else that of the code.
     package nonisolated var output: StreamPart {
         if let step = StreamPart.ofStep, step.writer === stream { step } else { codeOutput }
@@ -87,6 +115,11 @@ package actor StepDriver {
 
     /// See ``RunJournal/token``. The code must read it before its first step.
     package var token: Int64 { runner?.executor.journal.token ?? 0 }
+
+    /// See ``CallbackAnswers``. Nil if the run has no step yet. The code must read this before its first step.
+    package var answers: [String: JSONValue]? {
+        runner.flatMap { $0.executor.state.calls.steps.isEmpty ? nil : $0.executor.state.history.answers.values }
+    }
 
     /// Whether the code has given a step an undo. Read it after the code has ended.
     package var hasUndos: Bool { runner?.source.undos.isEmpty == false }
@@ -282,6 +315,8 @@ package actor StepDriver {
                 return .interrupted
             }
         }
+        // The cancellation may have ended a wait of the code outside of a step.
+        if halt == nil, stop.isRequested { runner.executor.apply(try await runner.executor.journal.poll()) }
         end = end.masked(by: mask)
         if try await runner.escalateConflict(after: end) { return .interrupted }
         if end.isDecided, !runner.isEnding, runner.executor.state.wasParkedByEarlierRelease(for: end.origin) {

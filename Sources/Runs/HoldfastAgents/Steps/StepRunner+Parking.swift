@@ -22,13 +22,15 @@ extension StepRunner {
         guard !isEnding else { return false }
         guard end.mustPark else {
             guard source.channel?.canRewind == true, let consumed = source.channel?.consumed,
-                let recovery = executor.state.recovery(ofCodeThatFits: consumed, isPure: isPure)
+                var recovery = executor.state.recovery(ofCodeThatFits: consumed, isPure: isPure)
             else { return false }
+            recovery.canCancel = staysOpen
             end.recovery = recovery
             end.reason += ". If it was repaired: \(recovery.advice(for: executor.run.shellWord))"
             return false
         }
-        let plan = parkingPlan(after: end)
+        var plan = parkingPlan(after: end)
+        plan.recovery.canCancel = staysOpen
         end.recovery = plan.recovery
         end.reason += ". \(plan.recovery.advice(for: executor.run.shellWord))"
         if staysOpen {

@@ -17,7 +17,7 @@ extension StepRunner {
         for job in starts.jobs { try await executor.store.cancel(job: job) }
         while true {
             let wakes = executor.journal.wakes
-            let started = try await runs.effects.startedRuns(starts.runs, by: starts.keys)
+            let started = try await runs.effects.account(of: Effects.Tree(starts))
             for run in started.toCancel {
                 try await runs.cancel(run, reason: "the step that has started it is undone", by: executor.run)
             }
@@ -35,12 +35,17 @@ extension StepRunner {
         }
     }
 
-    /// The remaining work of a step that has been undone.
+    /// The remaining work of a step that has been undone. The effects of its child count as undone from now on.
     func remainingWork(startedAt place: CallPlace) async throws(RunError) -> [UnfinishedWork] {
         let starts = starts(at: place)
         guard !starts.isEmpty else { return [] }
         let step = executor.state.calls[place]
-        var started = try await runs.effects.startedRuns(starts.runs, by: starts.keys)
+        if let child = starts.child {
+            for effect in try await runs.effects.account(of: Effects.Tree(child: child)).effectsOfStep {
+                try await runs.effects.mark(effect.place, of: effect.run, as: .byParent)
+            }
+        }
+        var started = try await runs.effects.account(of: Effects.Tree(starts))
         var work = exchange(&started.missing, with: []).map { run in
             var work = UnfinishedWork(.startedWork, step, reason: "its run \(run) is in an outbox, or is deleted")
             work.key = UnfinishedWork.key(ofStarted: run)
@@ -53,6 +58,23 @@ extension StepRunner {
             work.append(UnfinishedWork(.startedWork, step, reason: "its job \(job) had begun"))
         }
         return work
+    }
+
+    /// Lists what stays in the children of steps that should not remain. The agent of a framework takes nothing back.
+    func addDebtsOfChildren(to end: inout RunEnd) async throws(RunError) {
+        let state = executor.state
+        guard state.summary.framework == nil, end.hasUndone || state.wasRewound else { return }
+        for entry in state.account(isOver: true) where entry.state != .done {
+            guard end.owesUndo(of: state.calls[entry.place], at: entry.place),
+                let child = state.child(at: entry.place, of: executor.run)
+            else { continue }
+            // A child that went on would have effects that no list has.
+            _ = try await executor.store.cancel(child, reason: end.reason, by: "the run \(executor.run)")
+        }
+        let known = end.unfinished.count
+        try await runs.effects.addDebts(ofChildrenOf: executor.run, state, to: &end)
+        let names = Set(end.unfinished[known...].map(\.tool)).sorted().joined(separator: ", ")
+        if !names.isEmpty, end.status != .completed { end.reason += "\nNot undone in its children: \(names)." }
     }
 
     private func starts(at place: CallPlace) -> StepStarts { StepStarts(at: place, of: executor.run, executor.state) }

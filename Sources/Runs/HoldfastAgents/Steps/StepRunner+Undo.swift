@@ -12,6 +12,10 @@ extension StepRunner {
     /// Executes the undos that the journal does not have yet, and adds to `end` what became of them.
     /// - Returns: how the worker leaves the run if it cannot end it now.
     mutating func undo(_ end: inout RunEnd) async throws(RunError) -> RunExit? {
+        // No entry can end these steps once an undo has its position. A child may have completed just now.
+        if executor.state.undoing == nil {
+            try await executor.abandonWaits(source.orders, because: end.reason, sparingRuns: false)
+        }
         let finished: [(place: CallPlace, call: ToolCall, result: JSONValue)] = executor.state.undoable
         end.hasUndone = true
         guard !finished.isEmpty else {
@@ -40,12 +44,6 @@ extension StepRunner {
                 let failure: String = "Not undone: \(names). Resume the run to try again. The undo failed: \(message)"
                 end = RunEnd(.failed, reason: "\(end.reason)\n\(failure)")
                 end.hasUndone = true
-                end.notUndone = finished[number...].map(\.call.tool) + uncertain.map(\.tool)
-                end.unfinished = finished[number...].map {
-                    let reason = $0.place == step.place ? message : "the undo of \(step.call.tool) has failed before it"
-                    return UnfinishedWork(.undo, executor.state.calls[$0.place], reason: reason)
-                }
-                end.unfinished += uncertain
                 for step in finished[..<number] { end.unfinished += try await remainingWork(startedAt: step.place) }
                 return nil
             case .succeeded?, nil: break
@@ -61,10 +59,11 @@ extension StepRunner {
     }
 
     private func noteUncertainSteps(_ end: inout RunEnd) {
-        guard !uncertain.isEmpty else { return }
-        end.notUndone = uncertain.map(\.tool)
-        end.reason += " Not undone, although it may have taken effect: \(end.notUndone.joined(separator: ", "))."
-        end.unfinished += uncertain
+        let calls = executor.state.calls
+        let names = executor.state.account(isOver: true).filter { $0.state.mayRemain }.map { calls[$0.place] }
+            .filter { $0.wanted.isUndoable && !$0.isOfChild }.map(\.wanted.tool)
+        if names.isEmpty { return }
+        end.reason += " Not undone, although it may have taken effect: \(names.joined(separator: ", "))."
     }
 
     /// An undo that restores what its step has read loses the later write. One that only reverses a change does not,
@@ -92,17 +91,6 @@ extension StepRunner {
             executor.record(
                 JournalEvent(end, details: CallDetails(mayHaveTakenEffect: isInDoubt)), marks: [.closesQuestion(place)])
         }
-    }
-
-    /// The steps with an undo whose outcome nobody knows, or that the code has not asked for again since a rewind.
-    private var uncertain: [UnfinishedWork] {
-        executor.state.forward.joined().filter { call in
-            if let fate = call.setAside {
-                return fate != .repeated && call.wanted.isUndoable && call.mayHaveTakenEffect
-            }
-            if case .succeeded? = call.outcome { return false }
-            return call.wanted.isUndoable && !call.wanted.isUndoneInDoubt && call.mayHaveTakenEffect
-        }.map { UnfinishedWork(.undo, $0, reason: "the step may have taken effect, and was not undone") }
     }
 
     /// Stands in if the code has not reached a recorded step this time, or no longer has its undo.

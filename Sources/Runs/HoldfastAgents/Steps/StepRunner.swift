@@ -73,6 +73,7 @@ struct StepRunner: Sendable {
                 end = cause
                 if let exit = try await undo(&end) { return exit }
             }
+            try await addDebtsOfChildren(to: &end)
             end.undoExtent = executor.state.undoExtent { purity[$0] == true } ?? end.undoExtent
             if causeOfUndo(wanted)?.status == .cancelled { end.unused = leftOut }
             end.unused += exchange(&end.unread, with: [])

@@ -71,7 +71,12 @@ struct StepSource: CallSource {
         var first: Int?
         for event in taken.events {
             switch event {
-            case .planned, .joined: first = min(first ?? .max, executor.state.calls.current.count)
+            case .planned, .joined:
+                first = min(first ?? .max, executor.state.calls.current.count)
+                for answer in channel.takeAnswers() {
+                    let masked = CallbackAnswer(key: answer.key, value: executor.mask.masked(answer.value))
+                    executor.record(.marked(masked.mark))
+                }
             case .withdrawn(let place):
                 first = min(first ?? .max, place.index)
                 executor.polled.reset(place)

@@ -100,7 +100,7 @@ extension Effects {
         guard let effect = found, effect.state == .done, let request = effect.undoRequest(restored: restored) else {
             throw ToolError.refused("its run was deleted or has changed since the dry run")
         }
-        if let remainder = try await startedRuns(of: effect).remainder { throw ToolError.refused(remainder) }
+        if let remainder = try await account(startedBy: effect).remainder { throw ToolError.refused(remainder) }
         // The run of another plan may be quicker in each of these two calls.
         var isNew = false
         do { isNew = try await runs.start(request, id: effect.undoRun, by: by).isNew } catch {
@@ -123,6 +123,7 @@ extension Effects {
         guard let effect = try await effect(of: order) else { return .null }
         if effect.undoMark == .done {
             try await mark(effect.place, of: effect.run, as: .done)
+            try await runs.store.settle(UnfinishedWork.key(ofEffect: effect.id))
         } else if effect.undoMark == .begun, try await runs.info(effect.undoRun)?.status.isOver == true,
             try await effects(of: effect.undoRun).isEmpty
         {

@@ -9,29 +9,17 @@ package struct RunEffects: Sendable, Hashable {
         self.done = done
         self.uncertain = uncertain
     }
+
+    /// The most calls that a list names.
+    private static let longestList: Int = 20
+
+    static func cut(_ calls: [String]) -> [String] {
+        calls.count > longestList ? calls.prefix(longestList) + ["and \(calls.count - longestList) more"] : calls
+    }
 }
 
 /// A summary of a run's calls, for people, models and other runs.
 extension CallTable {
-    /// The most calls that a list names.
-    private static let longestList: Int = 20
-
-    /// - Parameter undone: The calls whose undos have succeeded, so that their own outcomes no longer matter.
-    package func effects(isPure: (String) -> Bool, undone: Set<CallPlace>) -> RunEffects {
-        var effects: RunEffects = RunEffects()
-        for (place, call) in zip(places, steps.joined()) where !isPure(call.wanted.tool) && !undone.contains(place) {
-            if call.setAside == .repeated { continue }
-            let words: String = "\(call.wanted.tool) \((call.edited?.text ?? call.wanted.arguments).prefix(200))"
-            switch call.outcome {
-            case .succeeded?: effects.done.append(words)
-            case .unknown?: effects.uncertain.append(words)
-            case .failed?: if call.mayHaveTakenEffect { effects.done.append("\(words) (perhaps, or in part)") }
-            case nil: if call.mayHaveTakenEffect { effects.uncertain.append(words) }
-            }
-        }
-        return RunEffects(done: Self.cut(effects.done), uncertain: Self.cut(effects.uncertain))
-    }
-
     /// The places with an open question to a person.
     package var openQuestions: [CallPlace] {
         current.enumerated().compactMap { index, call in if case .asking = call.stage { place(index) } else { nil } }
@@ -43,10 +31,6 @@ extension CallTable {
             guard case .decided(let decision) = call.stage, case .approve = decision.verdict else { return nil }
             return "the approval of \(call.wanted.tool) (\(place(index)))"
         }
-    }
-
-    private static func cut(_ calls: [String]) -> [String] {
-        calls.count > longestList ? calls.prefix(longestList) + ["and \(calls.count - longestList) more"] : calls
     }
 }
 

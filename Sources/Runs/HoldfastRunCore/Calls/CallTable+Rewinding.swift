@@ -65,6 +65,10 @@ extension CallTable.Call {
             call.generation = earlier.generation
             call.conflict = earlier.conflict
             call.nameValues = earlier.nameValues
+            call.effect = earlier.effect
+            call.awaitedRun = earlier.awaitedRun
+            call.isDeclined = earlier.isDeclined
+            if case .approved(let failure) = earlier.state(isOver: true) { call.failureDespiteApproval = failure }
             return call
         case .unfinished(let stage)?:
             var call = earlier

@@ -59,11 +59,13 @@ extension CallTable.Call {
         case .ended(.failed(let message))
         where repeatsFailures && mayHaveTakenEffect && (hadUnknownOutcome || attempt == 0):
             stage = .uncertain(message)
-        case .ended(.failed) where repeatsFailures:
+        case .ended(.failed(let message)) where repeatsFailures:
+            let isOwed = if case .approved = state(isOver: true) { true } else { false }
             // A person is asked anew, and about the arguments of the workflow.
             self = Self(
-                wanted: wanted, attempt: attempt, generation: generation + (anew ? 1 : 0), batch: batch, basis: basis,
-                keyPlace: keyPlace)
+                wanted: wanted, failureDespiteApproval: isOwed ? failureDespiteApproval ?? message : nil,
+                awaitedRun: awaitedRun, attempt: attempt, generation: generation + (anew ? 1 : 0), batch: batch,
+                basis: basis, keyPlace: keyPlace)
             isResumed = true
         case .ended(.unknown(let message)): stage = .uncertain(message)
         case .asking(let question):

@@ -30,6 +30,12 @@ package struct CallTable: Sendable {
         package internal(set) var isApproved: Bool = false
         /// Whether a person has denied the call, or its repetition.
         var isDeclined = false
+        /// Why the call has failed after an approval, if it has been opened again since.
+        var failureDespiteApproval: String?
+        /// Nil until an attempt begins that the journal marks as an effect.
+        var effect: EffectAttempt?
+        /// The run for whose end the call has waited.
+        var awaitedRun: String?
         /// The number of the last attempt, or 0.
         package var attempt: Int = 0
         /// How often the call was repeated on purpose, see ``ToolContext/generation``.
@@ -159,6 +165,7 @@ package struct CallTable: Sendable {
         caller = entries.runKind?.isCode == true ? .program : .model
         for entry in entries {
             apply(entry.event, at: entry.at, details: entry.details)
+            if let note = entry.effect { noteEffect(note, of: entry.event, at: entry.at) }
             let wanted: [ToolCall]
             switch entry.event {
             case .created(let request):
@@ -247,6 +254,11 @@ package struct CallTable: Sendable {
         }
     }
 
+    mutating func noteEffect(_ note: EffectNote, of event: RunEvent, at time: WallTime) {
+        guard case .called(let place, _) = event, isOpen(place) else { return }
+        steps[place.step - 1][place.index].effect = EffectAttempt(note, at: place, time, edited: self[place].edited)
+    }
+
     /// Lets calls begin although the run was cancelled: those that undo its steps.
     mutating func forgetCancellation() { cancellation = nil }
 
@@ -261,6 +273,7 @@ package struct CallTable: Sendable {
                 // Earlier releases repeated a call after an unknown outcome without an entry.
                 if attempt > call.attempt { call.doubt() }
                 (call.stage, call.attempt, call.isAbandoned) = (.deferred(wait), attempt, false)
+                if case .run(let run) = wait { call.awaitedRun = run }
             }
         case .retrying(let place, let due, _, _):
             change(place) { call in
@@ -277,6 +290,8 @@ package struct CallTable: Sendable {
             if !question.lostActivations.isEmpty { hasLostCalls = true }
             change(place) { call in
                 if case .unknownOutcome = question.reason { call.doubt() }
+                // A switch or a cap may ask before an interrupted attempt is repeated.
+                if call.stage == .begun, question.control != nil { call.wasInterrupted = true }
                 if question.control?.followsRollback == true { call.rollBack() }
                 call.wasAskedFirst = call.stage == .ready
                 (call.stage, call.blockage) = (.asking(question), nil)
@@ -349,7 +364,7 @@ package struct CallTable: Sendable {
     private mutating func voidUnusedReservation(at place: CallPlace) {
         guard place.step == steps.count, current.indices.contains(place.index),
             let reservation = self[place].controls.reservation,
-            !self[place].mayHaveTakenEffect || self[place].details.isRolledBack
+            !self[place].mayHaveTakenEffect || self[place].details.didNothing
         else { return }
         voidReservations.append(reservation)
         steps[place.step - 1][place.index].controls.reservation = nil

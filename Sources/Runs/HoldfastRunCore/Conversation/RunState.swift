@@ -69,6 +69,10 @@ package struct RunState: RunProjection {
         return .outcomeUnknown(calls[index].wanted, message)
     }
 
+    package mutating func noteEffect(_ note: EffectNote, of event: RunEvent, at time: WallTime) {
+        calls.noteEffect(note, of: event, at: time)
+    }
+
     package mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?) {
         calls.apply(event, at: time, details: details)
         account.apply(event, price: price)

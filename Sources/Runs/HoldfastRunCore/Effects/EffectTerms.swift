@@ -14,7 +14,7 @@ package struct EffectTerms: Sendable {
     /// The term of each tool, by its name.
     private var tools: [String: String] = [:]
     private var hasOtherTools: Bool = false
-    package private(set) var openCalls: Set<CallPlace> = []
+    private var openCalls: Set<CallPlace> = []
 
     package init() {}
 
@@ -26,7 +26,8 @@ package struct EffectTerms: Sendable {
     package static func term(ofContext name: String, _ value: String) -> String { "context:\(name)=\(value)" }
 
     package var terms: [String] {
-        guard !tools.isEmpty else { return [] }
+        // An erasure finds a started run by its starter's context, also if that run is gone.
+        guard !tools.isEmpty else { return context }
         return [Self.any] + agents.map(Self.term(ofAgent:)) + tools.values + (hasOtherTools ? [Self.otherTools] : [])
             + (openCalls.isEmpty ? [] : [Self.open]) + context
     }

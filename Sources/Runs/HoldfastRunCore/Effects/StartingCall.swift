@@ -3,8 +3,8 @@ package struct StartingCall: Sendable, Hashable {
     /// The attempt in which this task runs.
     @TaskLocal package static var current: StartingCall?
 
-    /// The call's idempotency key.
-    package let key: String
+    /// The call's idempotency key. Empty in a fork, which the call has not started.
+    package private(set) var key: String
     /// See ``RunRequest/agents``.
     let agents: [String]
     /// See ``RunRequest/effectContext``.
@@ -14,6 +14,12 @@ package struct StartingCall: Sendable, Hashable {
         self.key = key
         agents = request.agents + order.tool.rules.origin.agents.filter { !request.agents.contains($0) }
         context = request.effectContext
+    }
+
+    var withoutKey: StartingCall {
+        var call = self
+        call.key = ""
+        return call
     }
 
     package var json: JSONValue {

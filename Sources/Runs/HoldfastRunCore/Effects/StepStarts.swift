@@ -1,7 +1,8 @@
-/// The runs and the jobs that a step has reported as started.
+/// The child of a step, and the runs and the jobs that it has reported as started.
 package struct StepStarts: Sendable {
     package let runs: [String]
     package let jobs: [String]
+    package let child: String?
     /// The place in the step's idempotency key.
     package let keyPlace: CallPlace
     /// The keys that the step may have had. A fork has the steps of its originals.
@@ -11,10 +12,11 @@ package struct StepStarts: Sendable {
         let call = state.calls[place]
         let keyPlace = call.keyPlace ?? place
         runs = call.details.type?.texts(ReportedStarts.member) ?? []
+        child = state.child(at: place, of: run)
         jobs = call.details.type?.texts("started_jobs") ?? []
         self.keyPlace = keyPlace
-        keys = Set(([run] + (state.request?.originals ?? [])).map { "\($0):\(keyPlace)" })
+        keys = Set(state.keys(at: place, of: run))
     }
 
-    package var isEmpty: Bool { runs.isEmpty && jobs.isEmpty }
+    package var isEmpty: Bool { runs.isEmpty && jobs.isEmpty && child == nil }
 }

@@ -8,4 +8,6 @@ package enum UndoMark: String, Sendable, Hashable {
     case failed
     /// The effect's own run undoes it, and no operator. The runs that it has started must not begin.
     case byRun = "by_run"
+    /// A run above has undone the step whose child has had the effect.
+    case byParent = "by_parent"
 }

@@ -15,7 +15,7 @@ public struct UndoPlan: Sendable, Hashable {
     public struct Item: Sendable, Hashable {
         public let effect: RecordedEffect
         public let action: Action
-        fileprivate let started: StartedRuns
+        fileprivate let started: TreeAccount
     }
 
     /// The run of an undo replays its journal after each effect.
@@ -29,15 +29,15 @@ public struct UndoPlan: Sendable, Hashable {
     /// - Parameters:
     ///   - started: By the ids of the effects. The plan also gets the effects of these runs that need an undo.
     ///   - attempts: When each ``RecordedEffect/undoRun`` that exists has last changed, so a retry is another plan.
-    package init(_ effects: [RecordedEffect], started: [String: StartedRuns], attempts: [String: WallTime]) {
+    package init(_ effects: [RecordedEffect], started: [String: TreeAccount], attempts: [String: WallTime]) {
         var all: [String: Item] = [:]
         var open = effects
         while let effect = open.popLast() {
             guard all[effect.id] == nil else { continue }
-            let runs = started[effect.id] ?? StartedRuns()
+            let runs = started[effect.id] ?? TreeAccount()
             let reason = effect.reasonToSkip ?? runs.obstacle
             let action: Action = reason.map(Action.skip) ?? (effect.needsNoWarning ? .undo : .undoUnchecked)
-            all[effect.id] = Item(effect: effect, action: action, started: reason == nil ? runs : StartedRuns())
+            all[effect.id] = Item(effect: effect, action: action, started: reason == nil ? runs : TreeAccount())
             if reason == nil { open += runs.toUndo }
         }
         items = all.values.sorted { $0.rank > $1.rank }
@@ -128,7 +128,9 @@ extension RecordedEffect {
         case .done: break
         }
         guard hasUndo else { return "its tool has no undo" }
-        return isUndoneByRun ? "its run would undo it again: cancel that run, or let it complete" : nil
+        guard let undoer else { return nil }
+        let remedy = undoer.isOver ? "resume that run" : "cancel that run, or let it complete"
+        return "\(undoer.run == run ? "its run" : "the run \(undoer.run)") would undo it again: \(remedy)"
     }
 
     /// Whether its undo is checked against its data, or is right without that.

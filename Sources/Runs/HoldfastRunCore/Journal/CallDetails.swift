@@ -26,6 +26,12 @@ public struct CallDetails: Sendable, Hashable {
     package var isRolledBack: Bool { type?[Self.rolledBack] == true }
     package static let rolledBack: String = "rolled_back"
 
+    /// Why the tool has refused the call, if its framework has made a result of that. Empty if it has not.
+    var refusal: String? { isRolledBack ? "its transaction was rolled back" : type?["refusal"]?.string }
+
+    /// Whether a call with a result had no effect.
+    package var didNothing: Bool { refusal?.isEmpty == false }
+
     package init(mayHaveTakenEffect: Bool, isDenied: Bool = false) {
         self.mayHaveTakenEffect = mayHaveTakenEffect
         self.isDenied = isDenied
@@ -76,6 +82,8 @@ package struct JournalEvent: Sendable {
         self.runKind = runKind
         self.effect = effect
     }
+
+    init(_ entry: RunEntry) { self.init(entry.event, details: entry.details, effect: entry.effect) }
 
     package var json: JSONValue {
         let json: JSONValue = event.json

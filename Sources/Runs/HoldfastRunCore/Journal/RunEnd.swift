@@ -31,8 +31,8 @@ public struct RunEnd: Sendable, Hashable {
     /// What the run had accepted and did not use, in words: messages that no model has read, and approvals whose calls
     /// were not made. Resuming the run uses them, and the next run of its thread reads the messages.
     public var unused: [String] = []
-    /// The steps that should have been undone, but were not: an undo failed, or the step's outcome is unknown. It
-    /// also has those of ``overwriting``, because they too leave something for a person to check.
+    /// The steps that should have been undone, but were not: an undo failed, the step's outcome is unknown, or a
+    /// completed child has made it. It also has those of ``overwriting``, which a person must check too.
     public var notUndone: [String] = []
     /// The steps that rested on a read, and whose undo was made after somebody else had written the same name.
     public var overwriting: [String] = []
@@ -40,6 +40,8 @@ public struct RunEnd: Sendable, Hashable {
     public var unfinished: [UnfinishedWork] = []
     /// Whether the run has gone through its undos. The journal does not have this.
     package var hasUndone = false
+    /// Set if a fork ends the run. The journal does not have this.
+    var fork: Takeover.Fork?
     /// Whether the run has failed because its code does not fit its journal, or has raised an error that is none of
     /// its refusals. Nothing was undone, so it can be resumed.
     public var isChanged: Bool = false
@@ -108,6 +110,9 @@ extension RunEnd {
         self.isDecided = isDecided
         if needsDecision, !isDecided { park(because: "That is none of the workflow's refusals") }
     }
+
+    /// Whether a plain resume may get the run further.
+    package var mayResume: Bool { status != .completed && undoExtent == nil && recovery?.canResume != false }
 
     /// Whether the code that waits for this run takes its end for a decision, whatever its own refusals are.
     package var isDecisionForOthers: Bool { isDecided || status == .cancelled }

@@ -98,12 +98,14 @@ extension RunInheritance {
         members["milliseconds"] = timeLimit.map { .integer($0.milliseconds) }
         members["thread"] = thread.map { .string($0) }
         if hasStrictReads { members["strict"] = true }
+        if !undoers.isEmpty { members["undoers"] = .texts(undoers) }
         return .object(members)
     }
 
     fileprivate init(_ json: JSONValue) {
         depth = Int(json["depth"]?.integer ?? 0)
         hasStrictReads = json["strict"] == true
+        undoers = json.texts("undoers")
         price = json["price"].map {
             ModelPrice(
                 input: $0["input"]?.double ?? 0, output: $0["output"]?.double ?? 0, cacheRead: $0["cacheRead"]?.double,

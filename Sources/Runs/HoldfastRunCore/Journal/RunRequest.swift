@@ -91,10 +91,11 @@ public struct RunRequest: Sendable, Hashable {
         return ([input].filter { !$0.isEmpty } + markers).joined(separator: "\n")
     }
 
-    /// Makes the request independent of the thread, the parent and the person of its run, for a copy.
+    /// Makes the request independent of the thread, the parent and the person of its run, for a copy. It keeps its
+    /// customer, also one that it has only from the run that has started it.
     package mutating func detach() {
         (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil)
         (isOfEarlierRelease, delay, forwardsEvents, link) = (false, nil, false, nil)
-        (startedIn, undoes) = (nil, nil)
+        (startedIn, undoes) = (StartingCall.current ?? startedIn?.withoutKey, nil)
     }
 }

@@ -59,6 +59,8 @@ package struct RunInheritance: Sendable, Hashable {
     package var thread: String?
     /// Whether the parent may have strict reads. Otherwise a call without names need not look at the parent's journal.
     package var hasStrictReads: Bool = false
+    /// The runs above whose step for this run, or for a run between, has an undo.
+    package var undoers: [String] = []
 }
 
 /// A run, as a tool needs it to start another one.
@@ -71,7 +73,8 @@ package struct RunParent: Sendable, Hashable {
         (labels, startedBy) = (request.labels, request.startedBy)
         bequest = RunInheritance(
             depth: min(summary.depth, request.inherited?.depth ?? .max) - 1,
-            price: summary.price ?? request.inherited?.price, thread: request.thread ?? request.inherited?.thread)
+            price: summary.price ?? request.inherited?.price, thread: request.thread ?? request.inherited?.thread,
+            undoers: request.inherited?.undoers ?? [])
     }
 }
 

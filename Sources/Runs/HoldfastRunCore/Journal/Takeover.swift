@@ -1,40 +1,64 @@
-/// A fork that replaces a parked run, so that only one of the two owns the undos of their common steps.
+/// The start of a fork whose original has not completed. Only the fork goes on, and it owns the undos of the steps that
+/// it has kept.
 ///
-/// The fork becomes the next run of the original's chain. So it has the original's conversation, parent and events, and
-/// the original's id leads to it.
+/// The fork of a parked run or of a child also becomes the next run of the original's chain. So it has the original's
+/// conversation, parent and events, and the original's id leads to it.
 package struct Takeover: Sendable {
+    struct Fork: Sendable, Hashable {
+        let id: String
+        let keptPositions: Int
+    }
+
     package let original: String
-    /// The number of the original's entries. It must not have got another one when the fork starts.
-    package let entries: Int
     package private(set) var request: RunRequest
-    /// The end of the original.
-    package private(set) var end: RunEnd
+    /// The new end of the original.
+    package var end: RunEnd
     package let openQuestions: [CallPlace]
 
-    /// - Parameter state: That of the original.
-    /// - Returns: nil if the fork keeps no step, and so builds on nothing.
-    package init?(of original: String, _ state: StepState, entries: Int, by id: String, _ fork: RunRequest) {
-        guard let earlier = state.request, let kept = fork.steps, !kept.isEmpty else { return nil }
+    /// - Parameters:
+    ///   - state: That of the original.
+    ///   - earlierEnd: Set if the original has ended, and could be resumed.
+    package init(
+        of original: String, _ state: StepState, earlierEnd: RunEnd?, isParked: Bool, by id: String, _ fork: RunRequest
+    ) {
+        let kept = fork.steps ?? []
         self.original = original
-        self.entries = entries
-        openQuestions = state.calls.openQuestions
+        openQuestions = earlierEnd == nil ? state.calls.openQuestions : []
         request = fork
+        end = earlierEnd ?? RunEnd(.cancelled, reason: "")
+        end.reason += (earlierEnd == nil ? "" : "\nThe run is ") + "replaced by its fork \(id)"
+        end.fork = Fork(id: id, keptPositions: kept.count)
+        end.notUndone = []
+        end.unfinished = []
+        end.recovery = nil
+        end.undoExtent = .partial
+        for (position, steps) in kept.enumerated() {
+            for index in steps.indices where state.calls.contains(CallPlace(step: position + 1, index: index)) {
+                request.steps?[position][index].wanted.isUndoable = state.calls.steps[position][index].wanted.isUndoable
+                request.steps?[position][index].awaitedRun = state.calls.steps[position][index].awaitedRun
+            }
+        }
+        guard earlierEnd == nil, let earlier = state.request, earlier.parent != nil || isParked && !kept.isEmpty else {
+            return
+        }
         request.thread = earlier.thread
         request.parent = earlier.parent
         request.inherited = earlier.inherited
         request.startedIn = earlier.startedIn
         request.forwardsEvents = earlier.forwardsEvents
         request.link = Successor.Link(first: earlier.link?.first ?? original, number: (earlier.link?.number ?? 1) + 1)
-        end = RunEnd(.completed, reason: "replaced by its fork \(id)")
+        end.status = .completed
+        end.undoExtent = nil
         end.successor = id
-        for place in state.calls.places where state.calls[place].wanted.isUndoable {
-            let call = state.calls[place]
-            if kept.indices.contains(place.step - 1), kept[place.step - 1].indices.contains(place.index) {
-                request.steps?[place.step - 1][place.index].wanted.isUndoable = true
-            } else if call.mayHaveTakenEffect, call.setAside != .repeated {
-                end.notUndone.append(call.wanted.tool)
-                end.unfinished.append(UnfinishedWork(.undo, call, reason: "the fork \(id) has not kept the step"))
-            }
-        }
     }
+}
+
+extension StepState {
+    /// Whether a fork with so many positions would rely on a step that some run may undo.
+    package func hasUndo(within positions: Int) -> Bool {
+        forward.prefix(positions).joined().contains(where: \.wanted.isUndoable)
+    }
+
+    /// The name of a step whose function may be having its effect now.
+    package var runningEffect: String? { calls.current.first { $0.stage == .begun && $0.effect != nil }?.wanted.tool }
 }

@@ -22,6 +22,7 @@ package struct RunAdmission: Sendable {
         let limit: ModelRate? = limits.rate.map { ModelRate(name: name, requests: $0.runs, per: $0.window) }
         (rate, line) = (limit, limit?.name)
         var hasBegun: Bool = false
+        var isCode = false
         for entry in entries {
             switch entry.event {
             case .created:
@@ -31,8 +32,12 @@ package struct RunAdmission: Sendable {
                 deadline = limits.deadline.map(entry.at.advanced)
                 (rate, line, hasBegun) = (limit, limit?.name, false)
             case .cancelled: deadline = nil
+            // The runs that a bug has parked are often resumed all at once.
+            case .waiting(_, isOutage: true) where isCode: (rate, line, hasBegun) = (limit, limit?.name, false)
             case .waiting where !hasBegun: line = name
-            case .begun: (start, rate, line, hasBegun) = (nil, nil, nil, true)
+            case .begun:
+                (start, rate, line, hasBegun) = (nil, nil, nil, true)
+                isCode = isCode || entry.runKind?.isCode == true
             default: break
             }
         }

@@ -22,6 +22,8 @@ package struct Parking: Sendable, Hashable {
     package var probe: Probe?
     /// The type of the error that the run has met, if that is known. Only runs with the same one share their probes.
     package var cause = ""
+    /// A digest of the run's context. Tenants take turns with their probes, because the error may be one tenant's.
+    package var tenant = ""
 
     package init(_ obstacle: Obstacle) { self.obstacle = obstacle }
 }

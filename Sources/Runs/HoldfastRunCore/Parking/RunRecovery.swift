@@ -17,6 +17,8 @@ package struct RunRecovery: Sendable, Hashable {
     package var rewind: RunRewind?
     var forkPosition: Int?
     private var isHeld = false
+    /// False for a run that has ended.
+    package var canCancel = true
 
     package init() {}
 
@@ -30,7 +32,7 @@ package struct RunRecovery: Sendable, Hashable {
     package var actions: [Action] {
         let possible: [Action?] = [
             isHeld ? .allow : nil, canResume ? .resume : nil, rewind.map(Action.rewind),
-            forkPosition.map { .fork(at: $0) }, .cancel,
+            forkPosition.map { .fork(at: $0) }, canCancel ? .cancel : nil,
         ]
         return possible.compactMap(\.self)
     }
@@ -38,7 +40,8 @@ package struct RunRecovery: Sendable, Hashable {
     /// Tells an operator what to do about a run whose code has failed.
     package func advice(for run: String) -> String {
         let resume = "Remove the cause, and resume the run"
-        guard let rewind else { return canResume ? resume : "Resuming cannot repair this run: cancel it" }
+        let lastResort = canCancel ? "cancel it" : "start a new run"
+        guard let rewind else { return canResume ? resume : "Resuming cannot repair this run: \(lastResort)" }
         let command = "rewind it with 'holdfast agent resume --rewind \(run)'"
         var text =
             canResume ? "\(resume). If a failed step is the cause, \(command)" : "Remove the cause, and \(command)"
@@ -48,7 +51,7 @@ package struct RunRecovery: Sendable, Hashable {
             text += ". Check first that it may go on after these steps, which stay: \(names.joined(separator: ", "))"
         }
         if canResume { return text }
-        return text + ". Or " + (forkPosition.map { "fork it after step \($0), or " } ?? "") + "cancel it"
+        return text + ". Or " + (forkPosition.map { "fork it after step \($0), or " } ?? "") + lastResort
     }
 
     var json: JSONValue {

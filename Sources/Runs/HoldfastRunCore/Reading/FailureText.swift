@@ -29,7 +29,8 @@ extension RunEnd {
     /// The part of the reason after its traceback, which a person must not miss.
     package var consequences: [String] {
         let changed: String =
-            "The code has a bug or does not fit its journal, so nothing was undone. Repair it, then resume the run."
+            "The code has a bug or does not fit its journal, so nothing was undone."
+            + (mayResume ? " Repair it, then resume the run." : "")
         let left: String = notUndone.dropLast(overwriting.count).joined(separator: ", ")
         let overwritten: String = "Undone after somebody else's write: \(overwriting.joined(separator: ", "))."
         return (isChanged ? [changed] : []) + (left.isEmpty ? [] : ["Not undone: \(left)."])

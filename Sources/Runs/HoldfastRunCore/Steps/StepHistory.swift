@@ -28,6 +28,7 @@ package struct StepHistory: Sendable, Hashable {
 
     package private(set) var entries: [Entry] = []
     package private(set) var patches: Set<String> = []
+    package internal(set) var answers = CallbackAnswers()
     /// See ``EmitLedger/Progress/revisions``.
     private(set) var revisions: [Int] = []
     /// The ends of the time limits that were set and have not fired.
@@ -66,7 +67,8 @@ package struct StepHistory: Sendable, Hashable {
         case .timerFired(let name):
             timers[name] = nil
             entries.append(.timer(name))
-        case .patched(let name): patches.insert(name)
+        case .patched(let name):
+            if let answer = CallbackAnswer(patch: name) { answers.add(answer) } else { patches.insert(name) }
         }
     }
 
@@ -118,7 +120,9 @@ package struct StepHistory: Sendable, Hashable {
         let last: Int? = entries.lastIndex { entry in
             if case .ended(let places) = entry { places[0].step <= positions } else { false }
         }
-        return StepHistory(copying: Array(entries.prefix(last.map { $0 + 1 } ?? 0)), patches: patches)
+        var copy = StepHistory(copying: Array(entries.prefix(last.map { $0 + 1 } ?? 0)), patches: patches)
+        copy.answers = answers.prefix(positions: positions)
+        return copy
     }
 }
 
@@ -156,6 +160,7 @@ extension StepHistory {
             return places.isEmpty ? nil : .ended(places)
         }
         self.init(copying: copied, patches: Set(json.texts("patches")))
+        answers = CallbackAnswers(stored: json["answers"])
     }
 
     var json: JSONValue {
@@ -166,6 +171,8 @@ extension StepHistory {
             case .timer(let name): ["timer": .string(name)]
             }
         }
-        return ["entries": .array(list), "patches": .texts(patches.sorted())]
+        var members: [String: JSONValue] = ["entries": .array(list), "patches": .texts(patches.sorted())]
+        members["answers"] = answers.json
+        return .object(members)
     }
 }

@@ -23,6 +23,17 @@ package struct StepState: RunProjection {
         self.framework = framework
     }
 
+    package init(replaying entries: [RunEntry]) {
+        self.init()
+        for entry in entries { apply(entry) }
+    }
+
+    /// Has only the ``calls`` of an agent's run, which undoes nothing.
+    init(callsOfAgent entries: [RunEntry]) {
+        self.init()
+        calls = CallTable(entries)
+    }
+
     package var request: RunRequest? { _read { yield boxedRequest.value } }
 
     /// Set from the first step on that undoes another one. The run never goes forward again.
@@ -36,6 +47,8 @@ package struct StepState: RunProjection {
         Set(forward.joined().lazy.filter(\.wanted.refusesData).compactMap(\.wanted.repliedRequest))
     }
 
+    package var wasRewound: Bool { calls.steps.contains { $0.contains { $0.setAside != nil } } }
+
     package var unread: [String] { mailbox.descriptions }
     package var progress: EmitLedger.Progress { .init(results: history.entries.count, revisions: history.revisions) }
 
@@ -46,8 +59,12 @@ package struct StepState: RunProjection {
     }
 
     package mutating func apply(_ entry: RunEntry) {
-        apply(entry.event, at: entry.at, details: entry.details)
+        apply(JournalEvent(entry), at: entry.at)
         parkings.apply(entry, lastPlace: calls.lastPlace)
+    }
+
+    package mutating func noteEffect(_ note: EffectNote, of event: RunEvent, at time: WallTime) {
+        calls.noteEffect(note, of: event, at: time)
     }
 
     package mutating func apply(_ event: RunEvent, at time: WallTime, details: CallDetails?) {
@@ -69,7 +86,10 @@ package struct StepState: RunProjection {
             if undoing == nil, let end = wanted.first?.undoneFor { boxedUndoing = Boxed((calls.steps.count, end)) }
             calls.append(wanted.map { CallTable.Call(wanted: $0) })
             if undoing == nil { history.asked(wanted, from: 0, seen: nil) }
-        case .joined(let wanted, let seen): history.asked(wanted, from: calls.current.count - wanted.count, seen: seen)
+            history.answers.bind(to: calls.steps.count)
+        case .joined(let wanted, let seen):
+            history.asked(wanted, from: calls.current.count - wanted.count, seen: seen)
+            history.answers.bind(to: calls.steps.count)
         case .ended(let place, _, _) where calls.open < open && undoing == nil:
             history.ended(calls[place], at: place)
             publications.add(calls[place])
@@ -138,25 +158,32 @@ package struct StepState: RunProjection {
         return found.reversed()
     }
 
-    package var undone: Set<CallPlace> {
-        var places: Set<CallPlace> = []
+    package var undos: [CallPlace: CallState] {
+        guard undoing != nil else { return [:] }
+        var states: [CallPlace: CallState] = [:]
         for (step, undo) in zip(undoable, calls.steps[firstUndo...]) {
-            guard case .succeeded? = undo[0].outcome else { continue }
-            places.insert(step.place)
-            places.insert(calls[step.place].reusedPlace ?? step.place)
+            switch undo[0].outcome {
+            case .succeeded?: states[step.place] = .undone
+            case .failed(let message)?, .unknown(let message)?: states[step.place] = .undoFailed(reason: message)
+            case nil: break
+            }
         }
-        return places
+        return states
+    }
+
+    package var undoProgress: UndoProgress {
+        guard undoing != nil else { return .notBegun }
+        let undos = undos
+        return undoable.allSatisfy { undos[$0.place] == .undone } ? .finished : .unfinished
     }
 
     /// Nil unless the run has made all its undos.
     package func undoExtent(isPure: (String) -> Bool) -> UndoExtent? {
-        guard undoing != nil else { return nil }
-        let undone = undone
-        guard undoable.allSatisfy({ undone.contains($0.place) }) else { return nil }
-        let hasRest = calls.places.contains { place in
-            let call = calls[place]
-            return place.step <= forward.count && !undone.contains(place) && call.mayHaveTakenEffect
-                && call.setAside != .repeated && call.details.childUndo != .whole && !isPure(call.wanted.tool)
+        guard undoProgress == .finished else { return nil }
+        let hasRest = account(isOver: true).contains { entry in
+            let call = calls[entry.place]
+            return entry.place.step <= forward.count && entry.state.mayRemain && call.details.childUndo != .whole
+                && !isPure(call.wanted.tool)
         }
         return hasRest ? .partial : .whole
     }
@@ -177,11 +204,7 @@ package enum UndoProgress: Sendable {
 extension [RunEntry] {
     /// These must be all entries of a journal.
     package var undoProgress: UndoProgress {
-        guard haveSteps(where: { $0.isUndoable || $0.isCleanup }) else { return .notBegun }
-        var state: StepState = StepState()
-        for entry in self { state.apply(entry) }
-        guard state.undoing != nil else { return .notBegun }
-        return state.undone.isSuperset(of: state.undoable.map(\.place)) ? .finished : .unfinished
+        haveSteps { $0.isUndoable || $0.isCleanup } ? StepState(replaying: self).undoProgress : .notBegun
     }
 
     package var haveUndoableSteps: Bool { haveSteps(where: \.isUndoable) }

@@ -74,34 +74,7 @@ extension Effects {
 
     /// - Parameter isWhole: Whether to read all of very large results.
     package func effects(of run: String, isWhole: Bool = false) async throws(RunError) -> [RecordedEffect] {
-        let store = try await runs.store.holding(run)
-        var entries = try await store.entries(of: run)
-        if isWhole { entries = try await store.completed(entries, of: run) }
-        var effects = RecordedEffect.all(in: entries, of: run)
-        if !effects.isEmpty { try await follow(&effects, toForksOf: run, entries, in: store) }
-        guard effects.contains(where: \.hasUndo), let marks = try await store.record(of: run)?.undos else {
-            return effects
-        }
-        for index in effects.indices {
-            effects[index].undoMark = marks[effects[index].place.description].flatMap { $0 == .byRun ? nil : $0 }
-            if effects[index].undoMark == .done { effects[index].state = .undone }
-        }
-        return effects
-    }
-
-    /// A fork that has replaced a run owns the undos of their common steps, and an operator must not repeat those.
-    private func follow(
-        _ effects: inout [RecordedEffect], toForksOf run: String, _ entries: [RunEntry], in store: RunStore
-    ) async throws(RunError) {
-        guard case .finished(let end)? = entries.last?.event, let fork = end.successor,
-            case .created(let request)? = try await store.entries(of: fork, limit: 1).first?.event,
-            request.originals.last == run
-        else { return }
-        let later = try await store.entries(of: fork)
-        let state = StepState(replaying: later)
-        let isCompleted = if case .finished(let end)? = later.last?.event { end.status == .completed } else { false }
-        for index in effects.indices { effects[index].follow(state, isCompleted: isCompleted) }
-        try await follow(&effects, toForksOf: fork, later, in: store)
+        try await account(of: run, isWhole: isWhole)?.effects ?? []
     }
 
     /// The next runs to read, and the place after them.
@@ -122,13 +95,13 @@ extension Effects {
         for first in stride(from: 0, to: effects.count, by: 50) {
             let range: Range<Int> = first..<min(first + 50, effects.count)
             var filter = RunFilter()
-            filter.furtherTerms = [effects[range].map { "call:\($0.id)" }]
+            filter.furtherTerms = [effects[range].map { "call:\($0.key)" }]
             let started: [ListedRun] = try await allRuns(matching: filter)
             let undos: [ListedRun] = try await runs.listed(effects[range].filter(\.hasUndo).map(\.undoRun))
                 .filter { InternalWork.includes(runNamed: $0.info.agent) }
             let statuses = Dictionary(undos.map { ($0.info.id, $0.info.status) }) { $1 }
             for index in range {
-                let term: String = "call:\(effects[index].id)"
+                let term: String = "call:\(effects[index].key)"
                 effects[index].startedRuns = started.filter { $0.has(term) }.map(\.info.id).sorted()
                 // The run of a plan sets a mark only after the undo's own run has got that far.
                 switch statuses[effects[index].undoRun] {
@@ -143,7 +116,7 @@ extension Effects {
         return effects
     }
 
-    func allRuns(matching filter: RunFilter) async throws(RunError) -> [ListedRun] {
+    package func allRuns(matching filter: RunFilter) async throws(RunError) -> [ListedRun] {
         var found: [ListedRun] = []
         var cursor: String?
         repeat {

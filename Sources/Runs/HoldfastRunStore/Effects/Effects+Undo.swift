@@ -61,65 +61,19 @@ extension Effects {
     }
 
     private func plan(_ effects: [RecordedEffect]) async throws(RunError) -> UndoPlan {
-        var started: [String: StartedRuns] = [:]
+        var started: [String: TreeAccount] = [:]
         var undoRuns: [String] = []
         var open = effects
         while let effect = open.popLast() {
             guard effect.hasUndo, started[effect.id] == nil else { continue }
             undoRuns.append(effect.undoRun)
-            started[effect.id] = try await startedRuns(of: effect)
+            started[effect.id] = try await account(startedBy: effect)
             open += started[effect.id]?.effects ?? []
         }
         let times = Dictionary(try await runs.listed(undoRuns).map { ($0.info.id, $0.info.updated) }) { $1 }
         let plan = UndoPlan(effects, started: started, attempts: times)
         try Self.check(count: plan.items.count)
         return plan
-    }
-
-    /// - Parameter effect: It must be ``completed(_:)``.
-    package func startedRuns(of effect: RecordedEffect) async throws(RunError) -> StartedRuns {
-        try await startedRuns(effect.reportedRuns, by: [effect.id], indexed: effect.startedRuns)
-    }
-
-    /// - Parameters:
-    ///   - reported: The runs that a call says it has started.
-    ///   - keys: The idempotency keys that the call may have had.
-    ///   - indexed: The runs that the index has for these keys.
-    package func startedRuns(
-        _ reported: [String], by keys: Set<String>, indexed: [String] = []
-    ) async throws(RunError) -> StartedRuns {
-        var found = StartedRuns()
-        var seen = Set(keys.compactMap(AgentRuns.run(ofCall:)))
-        var open: [String] = []
-        func follow(_ reported: [String], by keys: Set<String>, indexed: [String]) async throws(RunError) {
-            open += indexed
-            for id in reported where !indexed.contains(id) {
-                let first = try await runs.store.holding(id).entries(of: id, after: 0, limit: 1).first
-                if first == nil { found.missing.append(id) }
-                // The relay may have started it just now. A run that existed before the call is no part of the effect.
-                guard case .created(let request)? = first?.event, let key = request.startedIn?.key else { continue }
-                if keys.contains(key) { open.append(id) }
-            }
-        }
-        try await follow(reported, by: keys, indexed: indexed)
-        while let id = open.popLast(), !found.isIncomplete {
-            // The status comes first, so that a run which counts as ended has no further effects.
-            guard seen.insert(id).inserted, let info = try await runs.currentInfo(id) else { continue }
-            found.isIncomplete = seen.count > StartedRuns.most + 1
-            if !info.status.isOver {
-                found.live.insert(id)
-                if info.parent.map(found.live.contains) != true { found.toCancel.append(id) }
-            }
-            for inner in try await completed(effects(of: id)) {
-                found.effects.append(inner)
-                try await follow(inner.reportedRuns, by: [inner.id], indexed: inner.startedRuns)
-            }
-            var children = RunFilter()
-            children.parent = id
-            open += try await allRuns(matching: children).map(\.info.id) + [try await runs.latest(of: id)]
-        }
-        found.toCancel.sort()
-        return found
     }
 
     private static func check(count: Int) throws(RunError) {

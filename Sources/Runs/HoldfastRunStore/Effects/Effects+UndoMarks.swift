@@ -58,16 +58,19 @@ extension Effects {
             let mark = try await runs.store.holding(starter).record(of: starter)?.undos[place.description],
             mark != .failed
         else { return }
-        let undoer = mark == .byRun ? "its workflow" : "an operator"
+        let undoer = mark == .byRun || mark == .byParent ? "its workflow" : "an operator"
         throw .wrongState("the run \(run) is a part of the effect \(call), which \(undoer) has undone: start a new run")
     }
 
     /// - Throws: `wrongState` if a copy of the first steps of a run would rely on an effect that is undone.
     func checkFork(of run: String, at step: Int) async throws(RunError) {
-        let undone = try await withUndos(in: run).filter { $0.place.step <= step && $0.undoMark != .failed }
+        let undone = try await completed(effects(of: run)).filter { effect in
+            effect.place.step <= step && (effect.state == .undone || effect.undoMark == .begun)
+        }
         guard let first = undone.last else { return }
+        let undoer = first.undoMark == nil ? "another run" : "an operator"
         throw .wrongState(
-            "the run \(run) cannot be forked after step \(step), because an operator has undone its call "
+            "the run \(run) cannot be forked after step \(step), because \(undoer) has undone its call "
                 + "\(first.tool): fork it before step \(first.place.step), or start a new run")
     }
 }
@@ -79,6 +82,6 @@ extension PartitionedRunStore {
     package func isUndoneByRun(_ call: String) async throws(RunError) -> Bool {
         guard let (run, place) = AgentRuns.parts(call) else { return false }
         let records = try await partitions.gather { part throws(RunError) in try await part.storedRecord(of: run) }
-        return records.contains { $0?.undos[place.description] == .byRun }
+        return records.contains { [.byRun, .byParent].contains($0?.undos[place.description]) }
     }
 }

@@ -34,6 +34,23 @@ public enum RunOwner: Sendable, Hashable {
         return filter
     }
 
+    /// Also finds the runs that have the value only from the run that has started them.
+    package var filterWithStartedRuns: RunFilter {
+        guard case .context(let name, let value) = self else { return filter }
+        var filter = RunFilter()
+        let term = EffectTerms.term(ofContext: name, value)
+        filter.furtherTerms = [[term, "effect:\(term)"]]
+        return filter
+    }
+
+    /// Whether a run that one of the owner's runs has started is the owner's too. It may name another owner.
+    package func mayOwn(_ request: RunRequest) -> Bool {
+        switch self {
+        case .thread(let name): (request.thread ?? name) == name
+        case .context(let name, let value): (request.context.values[name] ?? value) == value
+        }
+    }
+
     package func owns(_ request: RunRequest) -> Bool {
         switch self {
         case .thread(let name): request.thread == name

@@ -66,18 +66,18 @@ enum RunChain {
 
     /// The functions for a ``Takeover``. They need ``RunLua/stop``.
     ///
-    /// - `isUnchanged(takeover)`: whether the original is still parked as the caller has read it.
-    /// - `takeOver(heir, takeover)`: gives a new run the place of the original, and ends that one with its children and
-    ///   its jobs.
+    /// - `isUnchanged(takeover)`: whether the original is still as the caller has read it.
+    /// - `takeOver(heir, takeover)`: ends the original with its children and its jobs, so that nobody can resume it.
+    ///   Without `lastData` it only cancels the original. With `events` the new run gets its place in its chain.
     static let takeoverLua: String = """
         local function isUnchanged(takeover)
-          local known = record(run(takeover.original), 'entries', 'parked', 'stop')
-          return known.parked and not known.stop and tonumber(known.entries) == takeover.entries
+          local known = record(run(takeover.original), 'entries', 'wakes', 'fork')
+          return not takeover.entries or not known.fork and tonumber(known.entries) == takeover.entries
+            and tonumber(known.wakes or 0) == takeover.wakes
         end
-        local function takeOver(heir, takeover)
-          local id = takeover.original
+        local function inherit(heir, id, events)
           local _, first = current(id)
-          local known = record(run(id), 'webhook', 'waiters', 'generation', 'jobs', 'status')
+          local known = record(run(id), 'webhook', 'waiters', 'generation')
           if field(run(heir), 'webhook') == '' then call('HSET', run(heir), 'webhook', known.webhook) end
           for _, name in ipairs({ 'waiters', 'generation' }) do
             if known[name] then call('HSET', run(heir), name, known[name]) end
@@ -86,14 +86,30 @@ enum RunChain {
           if first == id then call('DEL', sentKeys(id)) end
           call('HSET', run(heir), 'first', first)
           call('HSET', run(first), 'latest', heir)
-          for _, event in ipairs(takeover.events) do write(heir, event[1], event[2]) end
+          for _, event in ipairs(events) do write(heir, event[1], event[2]) end
+        end
+        local function takeOver(heir, takeover)
+          local id = takeover.original
+          local known = record(run(id), 'jobs', 'status')
+          if not known.status or known.status == 'completed' then return end
+          call('HSET', run(id), 'fork', heir)
+          if not takeover.lastData then
+            if over[known.status] then move(id, known.status, known.status) else stop(id, takeover.cancellation) end
+            return
+          end
+          if takeover.events then inherit(heir, id, takeover.events) end
           for job in string.gmatch(known.jobs or '', '%S+') do cancelJob(job, false) end
           for _, child in ipairs(call('SMEMBERS', children(id))) do stop(child, takeover.cancellation) end
           if known.status == 'queued' then dropJob(id) end
+          -- A worker may have taken the job.
+          call('HSET', run(id), 'job', '')
           closeQuestions(id, takeover.questions)
           write(id, 'finished', takeover.lastData)
+          dropNote(id)
           if takeover.owes[1] then owe(id, takeover.owes) end
-          finish(id, 'completed', '', -1)
+          if over[known.status] then return move(id, known.status, known.status) end
+          if not takeover.events then report(id, field(run(id), 'entries'), 'cancelled', takeover.lastData) end
+          finish(id, takeover.events and 'completed' or 'cancelled', '', -1)
         end
 
         """

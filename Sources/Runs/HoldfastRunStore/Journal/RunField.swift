@@ -47,6 +47,8 @@ package enum RunField: String, Sendable, CaseIterable {
     case streams, streamed
     /// Set if the run was asked to end.
     case stop
+    /// The fork that goes on in the run's place; see ``Takeover``.
+    case fork
     /// Set if the thread must not remember the run.
     case forget
     /// Set if the run has gone on after an end. Its children may then be in the archive.
@@ -93,6 +95,8 @@ package enum RunField: String, Sendable, CaseIterable {
     case held
     /// The run's group in ``ParkingScripts``.
     case parked
+    /// When its next attempt may begin, in Unix seconds.
+    case earliest
     /// See ``RunConcurrency/lua`` and ``SharedGates``.
     case slots, gate, member
 

@@ -8,7 +8,7 @@ package struct RunRecord: Sendable {
     /// The fields that it needs.
     static let names: [RunField] = [
         .status, .owned, .wakes, .agent, .created, .updated, .thread, .parent, .summary, .entries, .stop, .secrets,
-        .trace, .streams, .kept, .first, .latest, .parked, .undos,
+        .trace, .streams, .kept, .first, .latest, .parked, .undos, .fork,
     ]
     static let fields: [RedisArgument] = names.map(\.argument)
 
@@ -28,6 +28,8 @@ package struct RunRecord: Sendable {
     let first: String?
     /// The newest run of the chain that this run has begun.
     let latest: String?
+    /// See ``RunField/fork``.
+    package let fork: String?
     let summary: JSONValue
     package let entries: Int
     /// Whether the run was asked to end.
@@ -82,6 +84,7 @@ package struct RunRecord: Sendable {
         keptBy = text(.kept)
         first = text(.first)
         latest = text(.latest)
+        fork = text(.fork)
         trace = text(.trace).flatMap { TraceCarrier(Array($0.utf8)) }
     }
 }

@@ -5,7 +5,8 @@ extension RunScripts {
     /// Every script of this module, for reviewers and for the linter.
     package static let catalogue: [RedisScript] = [
         AgentRuns.sendScript, RunStore.jumpScript, AgentRuns.recipientScript, ParkingScripts.park,
-        ParkingScripts.unpark, ParkingScripts.list, Effects.markScript, AgentRuns.voteScript, ArchiveGate.locate,
+        ParkingScripts.unpark, ParkingScripts.list, ParkingScripts.below, Effects.markScript, AgentRuns.voteScript,
+        ArchiveGate.locate,
         ArchiveGate.describe, CheckpointScripts.use, CheckpointScripts.schedule, CheckpointScripts.due,
         CheckpointScripts.expire, CheckpointScripts.unlist, CheckpointScripts.export, CapLedgers.reserve,
         CapLedgers.giveBack, CapLedgers.read, ControlScripts.confirm, ControlScripts.replace, ControlScripts.wake,

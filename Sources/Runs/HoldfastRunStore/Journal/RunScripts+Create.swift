@@ -33,6 +33,8 @@ extension RunScripts {
         case eventKeys
         /// The ``Takeover`` of a fork as JSON, or ''.
         case takeover
+        /// The seconds until the deadline of the request, or ''.
+        case deadline
     }
 
     /// Starts a run, unless its id is in use.
@@ -45,27 +47,28 @@ extension RunScripts {
     ///   belongs to another request; `{'busy', id}` the thread has this active run; `{'orphan'}` the parent is ending;
     ///   `{'limit'}` the runs above may start no more runs; `{'changed'}` the run to take over has gone on.
     /// Atomic: two requests at the same time start one run, a thread never has two active runs, and a cancellation of
-    /// the parent either reaches the run or refuses it. A fork gets the undos of a parked run as that one ends.
+    /// the parent either reaches the run or refuses it. A fork starts only as its unfinished original ends.
     static let create = RedisScript(
         ofRuns: "agent.create",
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + RunLua.stop + RunChain.takeoverLua
             + RunStore.attachmentLua + """
                 \(Create.lua)
                 local known = record(run(id), 'digest', 'status')
+                takeover = takeover ~= '' and cjson.decode(takeover)
                 local token = reservation ~= '' and reservation
                 -- Children stay in the store while their parent is live, so only a parent that has ended may miss one.
                 local isNew = idOrigin == 'drawn' or isOfCall == '1' and field(run(parent), 'reopened') == ''
                 local question = not known.digest and not isNew and missing('run', id)
                   or not known.digest and name ~= '' and missing('thread', name)
+                  or not known.digest and takeover and missing('run', takeover.original)
                 if question then return question end
                 if known.digest and token then call('ZREM', \(IDReservation.key(.run, id: "id")), token) end
                 if known.digest and known.digest ~= digest then return { 'other' } end
                 if known.digest then return { 'exists', known.status } end
                 \(IDReservation.check(.run, id: "id", token: "token"))
                 local active = name ~= '' and live(field(thread(name), 'active')) or nil
-                takeover = takeover ~= '' and cjson.decode(takeover)
                 if takeover and not isUnchanged(takeover) then return { 'changed' } end
-                if takeover then active = nil end
+                if takeover and active == takeover.original then active = nil end
                 if active and policy == 'reject' then return { 'busy', active } end
                 if isOfCall == '1' then
                   if over[field(run(parent), 'status')] or field(run(parent), 'stop') ~= '' then return { 'orphan' } end
@@ -84,14 +87,16 @@ extension RunScripts {
                 attach(id, \(Create.end))
                 write(id, 'created', firstEntry)
                 -- The reply has only the first entry, so the caller must take such a fork in another call.
-                local taker = not takeover and execution ~= '' and execution
+                local taker = not (takeover and takeover.events) and execution ~= '' and execution
                 if taker and name ~= '' and idOrigin ~= 'chosen' then call('HSET', run(id), 'unnamed', '1') end
+                -- No worker may get to the run in time. A caller that waits for it keeps the deadline itself.
+                if deadline ~= '' and not taker then alarm(id, NOW + deadline) end
+                if not active and name ~= '' then
+                  call('HSET', thread(name), 'active', id)
+                  call('PERSIST', thread(name))
+                end
+                if takeover then takeOver(id, takeover) end
                 if not active then
-                  if name ~= '' then
-                    call('HSET', thread(name), 'active', id)
-                    call('PERSIST', thread(name))
-                  end
-                  if takeover then takeOver(id, takeover) end
                   local queue, job = activate(id, taker)
                   if not taker then return { 'created' } end
                   local values = call('HMGET', run(id), \(RunRecord.names.map { "'\($0)'" }.joined(separator: ", ")))

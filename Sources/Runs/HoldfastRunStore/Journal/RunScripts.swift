@@ -121,13 +121,14 @@ package enum RunScripts {
     ///
     /// - KEYS: none; see ``Lua``.
     /// - ARGV: prefix; ``Wake``.
-    /// - Returns: the new status of the run, or `none`.
+    /// - Returns: the new status of the run, or `none`; `late` for the alarm that ``create`` has set for a deadline.
     /// Atomic: a worker that is about to let the run wait learns of the wake.
     static let wake = RedisScript(
         ofRuns: "agent.wake",
         RunLua.prelude + """
             \(Wake.lua)
             local known = record(run(id), 'status', 'alarm', 'unfit', 'job')
+            if known.alarm == alarmJob and string.sub(alarmJob, -3) == '-t1' and live(id) then return 'late' end
             -- The workers that have parked the run must see its deadline too.
             if known.status == 'queued' and known.alarm == alarmJob and known.unfit == known.job then restart(id) end
             -- Ignore an alarm from before the run's last activation.
@@ -156,7 +157,7 @@ package enum RunScripts {
     /// - Returns: `{'ok'}`, also if the generation has done it before or the parent is ending; `{'ending'}` the
     ///   generation must wait for the end of a cancelled run; `{'none'}`; `{'live', status}` the run has not ended;
     ///   `{'completed'}`; `{'busy', id}` the thread has this active run; `{'secrets'}` its secrets have expired;
-    ///   `{'changed'}` the run has gone on since the caller has read it.
+    ///   `{'changed'}` the run has gone on since the caller has read it; `{'forked', id}` this fork has its place.
     /// Atomic: two calls at the same time start one activation.
     static let reopen = RedisScript(
         ofRuns: "agent.reopen",
@@ -169,6 +170,7 @@ package enum RunScripts {
             if question then return question end
             if status == '' then return { 'none' } end
             if status == 'completed' then return { 'completed' } end
+            if field(run(id), 'fork') ~= '' then return { 'forked', field(run(id), 'fork') } end
             if rewind ~= '' then
               if field(run(id), 'entries') ~= entries or not (over[status] or status == 'queued') then
                 return { 'changed' }
@@ -195,9 +197,9 @@ package enum RunScripts {
             end
             local group = not generation and not over[status] and call('HGET', run(id), 'parked')
             if group and decode(group)[1] == 'outage' then
-              local earliest = call('ZSCORE', members(group) .. ':due', id)
+              local place = call('ZSCORE', members(group) .. ':due', id)
               call('ZREM', members(group) .. ':due', id)
-              if earliest or field(P .. ':hf:parked', group) ~= id then wakeBy(id, tonumber(earliest) or NOW) end
+              if place or field(P .. ':hf:parked', group) ~= id then wakeBy(id, earliestOf(id, place or NOW)) end
               return { 'ok' }
             end
             if (status == 'queued' or status == 'running') and jobState(id) == 'failed' then

@@ -11,7 +11,8 @@ extension RunStore {
             case .alarmJob: RedisArgument(alarm)
             }
         }
-        _ = try await call(RunScripts.wake, arguments)
+        guard try await call(RunScripts.wake, arguments).text == "late" else { return }
+        _ = try await cancel(run, reason: Self.lateReason, by: "")
     }
 
     /// - Parameter generation: That of the parent's call which resumes its child. Such a request may be repeated.

@@ -15,7 +15,16 @@ extension AgentRuns {
         }
         if let reason = try await misfit(of: run) { return "it waits for a worker whose code fits it: \(reason)" }
         if let reason = try await obstacleOfJob(of: run) { return reason }
-        return try await recordedObstacle(of: run, withRetries: true)
+        if let reason = try await recordedObstacle(of: run, withRetries: true) { return reason }
+        return try await parkedChild(of: run).map { "its child \($0.id) is parked: \($0.reason)" }
+    }
+
+    /// A parked run below this one, which this one cannot end without.
+    package func parkedChild(of run: String) async throws(RunError) -> (id: String, reason: String)? {
+        guard let child = try await store.holding(run).call(ParkingScripts.below, [RedisArgument(run)]).text else {
+            return nil
+        }
+        return try await reason(ofParked: child).map { (child, $0) }
     }
 
     /// The used share of the memory of the store's fullest shard. Nil if none has a limit.

@@ -20,7 +20,20 @@ extension AgentRuns {
         if let obstacle = record.obstacle, obstacle != .code { return RunRecovery(at: obstacle) }
         var newest = try await newest(of: run, limit: Self.entriesAfterParking)
         if !newest.contains(where: \.event.isOfWorker) { newest = try await entries(of: run) }
-        return newest.offeredRecovery ?? record.obstacle.map(RunRecovery.init(at:))
+        var recovery = newest.offeredRecovery ?? record.obstacle.map(RunRecovery.init(at:))
+        recovery?.canCancel = !record.status.isOver
+        return recovery
+    }
+
+    /// Why an ended run cannot be resumed; nil if it can.
+    package func obstacleToResuming(_ run: String) async throws(RunError) -> String? {
+        if let fork = try await store.holding(run).record(of: run)?.fork { return Self.advice(on: run, forkedAs: fork) }
+        guard try await entries(of: run).undoProgress == .finished else { return nil }
+        return "the steps of the run \(run) were undone or cleaned up, so it cannot go on: start a new run"
+    }
+
+    package static func advice(on run: String, forkedAs fork: String) -> String {
+        "the run \(run) cannot go on, because its fork \(fork) has replaced it"
     }
 
     /// - Throws: `wrongState` if the run offers no rewind.

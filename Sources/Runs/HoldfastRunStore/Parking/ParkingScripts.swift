@@ -9,7 +9,8 @@ import HoldfastRedis
 /// |---|---|
 /// | `P:hf:parked` | for each group the run that makes the next attempt, or '' |
 /// | `P:hf:parked:DIGEST` | the runs of a group, by the time at which they were parked |
-/// | `P:hf:parked:DIGEST:due` | those that wait for their turn, by their ``Parking/Probe/earliest`` time |
+/// | `P:hf:parked:DIGEST:due` | those that wait for their turn, by their places in the line |
+/// | `P:hf:parked:DIGEST:tenants` | the last place that each ``Parking/tenant`` has got |
 ///
 /// While runs wait for their turn, another run of their group is awake or has an early alarm. If that run is parked
 /// again, it passes the turn on. If it leaves the group, it releases several others. So the number of attempts grows
@@ -21,7 +22,8 @@ enum ParkingScripts {
 
     /// A part of ``RunLua/prelude``, which declares `unpark` before it.
     ///
-    /// - `park(id, kind, tool, earliest, cause)` puts a run into its group. With `earliest` it waits for its turn.
+    /// - `park(id, kind, tool, earliest, cause, tenant)` puts a run into its group. With `earliest` it waits in line.
+    /// - `earliestOf(id, place)`: when a run with this place may try. Release 0.7.0 has that time as the place.
     /// - `unpark(id, group)` takes it out.
     /// - `wakeBy(id, time)` wakes a waiting run at this time, unless its alarm is earlier.
     static let lua: String = """
@@ -32,33 +34,43 @@ enum ParkingScripts {
           local own = known.alarm and call('ZSCORE', $key.scheduled(known.home) .. '.callbacks', known.alarm)
           if known.status == 'waiting' and own and tonumber(own) > time then alarm(id, time) end
         end
+        local function earliestOf(id, place) return tonumber(call('HGET', run(id), 'earliest') or place) end
         local function giveTurn(group, pause)
           while true do
-            local id, earliest = unpack(call('ZPOPMIN', members(group) .. ':due'))
+            local id, place = unpack(call('ZPOPMIN', members(group) .. ':due'))
             if not id then return '' end
             if live(id) then
-              wakeBy(id, math.max(tonumber(earliest), NOW + pause))
+              wakeBy(id, math.max(earliestOf(id, place), NOW + pause))
               return id
             end
           end
         end
         function unpark(id, group)
           local groups, key = P .. ':hf:parked', members(group)
-          if field(run(id), 'parked') == group then call('HDEL', run(id), 'parked') end
+          if field(run(id), 'parked') == group then call('HDEL', run(id), 'parked', 'earliest') end
           call('ZREM', key, id)
           call('ZREM', key .. ':due', id)
-          if call('EXISTS', key) == 0 then return call('HDEL', groups, group) end
+          if call('EXISTS', key) == 0 then
+            call('DEL', key .. ':tenants')
+            return call('HDEL', groups, group)
+          end
           if field(groups, group) == id then call('HSET', groups, group, '') end
           for _ = 1, \(releasedByEach) do giveTurn(group, 0) end
         end
-        local function park(id, kind, tool, earliest, cause)
+        local function park(id, kind, tool, earliest, cause, tenant)
           local known = record(run(id), 'home', 'agent', 'parked')
           local groups, group = P .. ':hf:parked', cjson.encode({ kind, known.home, known.agent, tool, cause })
           if known.parked and known.parked ~= group then unpark(id, known.parked) end
           local key, prober = members(group), field(groups, group)
           call('HSET', run(id), 'parked', group)
           call('ZADD', key, 'NX', int(MS), id)
-          if earliest then call('ZADD', key .. ':due', earliest, id) end
+          if earliest then
+            local head = call('ZRANGE', key .. ':due', 0, 0, 'WITHSCORES')[2] or 0
+            local place = math.floor(math.max(head, call('HGET', key .. ':tenants', tenant) or 0)) + 1
+            call('HSET', key .. ':tenants', tenant, int(place))
+            call('HSET', run(id), 'earliest', earliest)
+            call('ZADD', key .. ':due', int(place), id)
+          end
           if prober ~= id and live(prober) then return end
           local age = NOW - call('ZRANGE', key, 0, 0, 'WITHSCORES')[2] / 1000
           call('HSET', groups, group, giveTurn(group, math.min(age / 8, \(longestPause))))
@@ -73,8 +85,8 @@ enum ParkingScripts {
         case kind, tool
         /// Those of a ``Parking/Probe`` in Unix seconds, or ''.
         case earliest, latest
-        /// See ``Parking/cause``.
-        case cause
+        /// See ``Parking``.
+        case cause, tenant
     }
 
     /// Parks a run that has just begun to wait. Without this call, the run keeps its own alarm.
@@ -90,7 +102,7 @@ enum ParkingScripts {
             local known = record(run(id), 'status', 'job')
             if known.status ~= 'waiting' or known.job ~= job then return end
             if latest ~= '' then alarm(id, tonumber(latest)) end
-            park(id, kind, tool, earliest ~= '' and earliest, cause ~= '' and cause or nil)
+            park(id, kind, tool, earliest ~= '' and earliest, cause ~= '' and cause or nil, tenant)
             """)
 
     /// Takes a run that has passed its obstacle out of its group.
@@ -106,6 +118,25 @@ enum ParkingScripts {
             local known = record(run(id), 'job', 'parked')
             \(RunScripts.ownerGuard)
             if known.parked then unpark(id, known.parked) end
+            """)
+
+    /// Finds a parked run below a run.
+    ///
+    /// - KEYS: none; see ``Lua``.
+    /// - ARGV: prefix; id.
+    /// - Returns: the id of one that has the fewest runs above it, or nothing.
+    static let below = RedisScript(
+        ofRuns: "agent.parked-below",
+        RunLua.prelude + """
+            if call('EXISTS', P .. ':hf:parked') == 0 then return end
+            local tree, seen, at = { ARGV[2] }, {}, 1
+            while tree[at] do
+              for _, child in ipairs(call('SMEMBERS', children(tree[at]))) do
+                if call('HEXISTS', run(child), 'parked') == 1 then return child end
+                if not seen[child] then tree[#tree + 1], seen[child] = child, true end
+              end
+              at = at + 1
+            end
             """)
 
     enum List: String, ScriptParameter {

@@ -11,6 +11,7 @@ extension RunJournal {
             case .kind: RedisArgument(parking.obstacle.kind.rawValue)
             case .tool: RedisArgument(parking.obstacle.tool)
             case .cause: RedisArgument(parking.cause)
+            case .tenant: RedisArgument(parking.tenant)
             case .earliest: parking.probe.map { RedisArgument($0.earliest.seconds) } ?? ""
             case .latest: parking.probe.map { RedisArgument(min($0.latest, deadline ?? $0.latest).seconds) } ?? ""
             }

@@ -42,7 +42,12 @@ package struct PartitionedRunStore: Sendable {
         guard client.isPartitioned else { return nil }
         if let original = request.originals.last {
             let part = try await holding(original)
-            if try await part.record(of: original)?.isParked == true { return part.client }
+            if let record = try await part.record(of: original), record.status != .completed || record.fork != nil {
+                if let thread = request.thread, try await owning(thread: thread).client !== part.client {
+                    throw .invalid("with several partitions the fork of an unfinished run cannot join another thread")
+                }
+                return part.client
+            }
         }
         if let parent = request.parent {
             guard request.thread == nil else {

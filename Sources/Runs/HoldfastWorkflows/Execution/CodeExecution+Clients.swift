@@ -15,15 +15,22 @@ extension CodeExecution {
         shown["digest"] = .string(Self.key(driver.mask.masked(call.content).ignoringOrder.text))
         let arguments = driver.mask.masked(JSONValue.object(shown))
         guard try await needsStep(call) else { return try await send(unrecorded: call, arguments) }
+        let isCleanup = state.withLock { $0.halt != nil }
         // A call that waits has a timeout of its own.
         let tool = AnyTool(
             name: call.name, description: call.name, effect: call.repetition.effect, timeLimit: .seconds(1_000_000_000)
-        ) { [driver] _, context in
+        ) { [driver, channel] _, context in
             let key = Self.key(context.idempotencyKey)
             guard let send = call.send else { return .string(key) }
             if Self.waits.contains(call.name) { await driver.vacateSuspectPlace() }
             if call.name == "run.start" { context.resultType?.value = ["only_starts": true] }
-            do { return try await send(key, context.attempt > 1) } catch let refusal as ClientCall.Refusal {
+            let attempt: @Sendable () async throws -> JSONValue = { try await send(key, context.attempt > 1) }
+            do {
+                // The engine cuts off only pure steps, and a request may wait for its reply for ever.
+                guard call.name == "run.request", !isCleanup else { return try await attempt() }
+                guard let reply = try await driver.unlessCancelled(channel, attempt) else { throw WorkflowPause() }
+                return reply
+            } catch let refusal as ClientCall.Refusal {
                 context.keep(refusal)
                 throw ToolError.notMade(refusal.description)
             }

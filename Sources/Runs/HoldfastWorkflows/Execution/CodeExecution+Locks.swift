@@ -20,6 +20,16 @@ final class OpenLockBlock: Sendable {
 }
 
 extension CodeExecution {
+    /// A cancellation ends the wait, unless the code needs the lock to clean up.
+    func waitForLock(_ acquisition: @escaping @Sendable () async throws -> Lease) async throws -> Lease {
+        if Branch.current.isCleanup || state.withLock({ $0.hasSeenHalt }) { return try await acquisition() }
+        if let lease = try await driver.unlessCancelled(channel, acquisition) { return lease }
+        halt(with: WorkflowPause(), begun: await driver.unwind(channel))
+        state.withLock { $0.hasSeenHalt = true }
+        channel.news.signal()
+        throw WorkflowPause()
+    }
+
     func inLockBlock<Value>(
         _ lease: Lease, revoke: @escaping @Sendable () async -> Void, _ body: () async throws -> Value
     ) async throws -> Value {

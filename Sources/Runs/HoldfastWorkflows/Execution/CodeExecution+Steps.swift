@@ -18,6 +18,7 @@ extension CodeExecution {
             orders: orders, mode: mode, author: branch.named, isOfOwner: branch.owner == Branch.currentTask)
         var end: StepRequest.End = await end(of: request, isCancellable: branch.isCancellable)
         if let error = end.error {
+            state.withLock { $0.hasSeenHalt = $0.halt != nil }
             guard branch.isCleanup, error is WorkflowPause else { throw error }
             guard mode != .race, end.begun.isEmpty else { throw await repeating(error, at: name) }
             for index in orders.indices where end.results[index] == nil {

@@ -13,6 +13,7 @@ extension CodeExecution {
     func repeating(_ halt: any Error, at step: String) async -> any Error {
         let count = state.withLock { state in
             state.repeatedHalts += 1
+            state.hasSeenHalt = true
             return state.repeatedHalts
         }
         if count == Self.haltsBeforeCancelling { unwinding.signal() }

@@ -17,6 +17,8 @@ final class CodeExecution: Sendable {
         var hasBegun: Bool = false
         /// Once this is set, no step is made any more but those that clean up, and the others throw it.
         var halt: (any Error)?
+        /// Whether the halt has been thrown at the code, which therefore unwinds.
+        var hasSeenHalt = false
         var end: RunEnd?
         var cleanups: [(order: StepOrder, waiter: OneShot<StepResult?>)] = []
         var hasLeft: Bool = false
@@ -141,7 +143,7 @@ final class CodeExecution: Sendable {
         var error: any Error = WorkflowPause()
         while true {
             let hasEnded: Bool = channel.end != nil
-            if Task.isCancelled, !hasEnded { break }
+            if Task.isCancelled || state.withLock({ $0.halt != nil }), !hasEnded { break }
             // Code that has not seen all results yet may still cancel a step, as it does with the losers of a race.
             if state.withLock({ $0.hasBegun }), channel.isIdle {
                 do { try await driver.advance(channel) } catch let halt {
@@ -157,7 +159,7 @@ final class CodeExecution: Sendable {
         return false
     }
 
-    private func halt(with error: any Error, begun: Set<Int64>) {
+    func halt(with error: any Error, begun: Set<Int64>) {
         // Code that handles a halt takes a path that the next execution does not replay.
         driver.output.close()
         let endings: [OpenRequests.Ending] = state.withLock { state in

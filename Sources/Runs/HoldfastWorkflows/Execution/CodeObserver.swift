@@ -28,6 +28,11 @@ struct CodeObserver: ClientCall.Recorder, LockBlockObserver {
         return try await execution.record(call)
     }
 
+    func wait(for acquisition: @escaping @Sendable () async throws -> Lease) async throws -> Lease {
+        guard isInCode, let execution else { return try await acquisition() }
+        return try await execution.waitForLock(acquisition)
+    }
+
     func hasEntered(_ lease: Lease) -> Bool { Branch.current.locks.contains { $0.name == lease.name.text } }
 
     func observe<Value: Sendable>(

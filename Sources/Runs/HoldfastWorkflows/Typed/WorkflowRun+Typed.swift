@@ -1,4 +1,4 @@
-import HoldfastAgents
+public import HoldfastAgents
 
 extension WorkflowRun {
     /// Starts a run of another workflow, and waits for its output without a worker. A worker must serve that workflow.
@@ -11,6 +11,34 @@ extension WorkflowRun {
     public func child<Input, Output>(
         _ workflow: Workflow<Input, Output>, _ input: Input, options: StartOptions = StartOptions()
     ) async throws -> Output {
+        try await result(of: try step(for: workflow, input, options))
+    }
+
+    /// A child that is undone as a whole if it has completed, and this run fails or is cancelled later. A child that
+    /// does not complete undoes its own steps.
+    /// - Parameters:
+    ///   - undoEffect: What happens if `undo` is executed twice.
+    ///   - undo: Gets the child's output. It is a step of this run.
+    @discardableResult
+    public func child<Input, Output>(
+        _ workflow: Workflow<Input, Output>, _ input: Input, options: StartOptions = StartOptions(),
+        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
+        undo: @escaping @Sendable (Output, ToolContext) async throws -> Void
+    ) async throws -> Output {
+        var step = Step<String>(try self.step(for: workflow, input, options))
+        step.setUndo(undoEffect, limits: StepLimits()) { text, context in
+            let output: Output
+            do { output = try Stored.input(text, as: Output.self) } catch {
+                throw ToolError.refused("the recorded result of \(workflow.name) is no \(Output.self): \(error)")
+            }
+            try await undo(output, context)
+        }
+        return try await result(of: step.order)
+    }
+
+    private func step<Input, Output>(
+        for workflow: Workflow<Input, Output>, _ input: Input, _ options: StartOptions
+    ) throws -> StepOrder {
         guard options.id == nil, options.thread == nil else {
             throw RunError.invalid("the child \(workflow.name) can have no id and no thread: use labels to find it")
         }
@@ -19,7 +47,11 @@ extension WorkflowRun {
             name: workflow.name, description: workflow.name, input: .string(), like: request, runs: driver.runs)
         var order = StepOrder(tool, ["input": .string(request.input)])
         order.accept(earlier: (try? JSONValue(encoding: input)).map { ["input": .string($0.string ?? $0.text)] })
-        return try value(await perform([order])[0].get(), of: order) {
+        return order
+    }
+
+    private func result<Output: Codable & Sendable>(of order: StepOrder) async throws -> Output {
+        try value(await perform([order])[0].get(), of: order) {
             try Stored.input($0.string ?? $0.text, as: Output.self)
         }
     }

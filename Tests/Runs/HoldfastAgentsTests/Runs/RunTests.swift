@@ -132,7 +132,9 @@ import Testing
             // No worker has begun this run.
             _ = try await fixture.runs.start("test", "first", id: "new", thread: "t")
             let early = try await fixture.runs.fork("new", at: 0, saying: "second")
-            #expect(early.request == RunRequest(agent: "test", input: "first\n\nsecond") && early.calls.isEmpty)
+            var expected = RunRequest(agent: "test", input: "first\n\nsecond")
+            expected.originals = ["new"]
+            #expect(early.request == expected && early.calls.isEmpty)
             await #expect(throws: RunError.self) { try await fixture.runs.fork("new", at: 1) }
         }
     }

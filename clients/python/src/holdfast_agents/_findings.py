@@ -29,6 +29,8 @@ class Findings:
     """Whether the call is itself a strict transaction."""
     check: Check | None = None
     is_by_model: bool = False
+    may_have_acted: bool = False
+    """Whether an earlier attempt may have taken effect."""
     origin: Mapping[str, Any] | None = None
     """Tells the call from others that have had its idempotency key, and has the receipts of its run."""
     started_in: Mapping[str, Any] | None = None
@@ -50,6 +52,7 @@ class Findings:
     def of(cls, event: Mapping[str, Any], effect: str | None, tags: bool | str | None, check: Check) -> Findings:
         expected = event.get("tags", [])
         findings = cls(effect, bool(tags), expected, "checked" in event, "again" in event, tags == "strict", check)
+        findings.may_have_acted = "may_have_acted" in event
         findings.origin = event.get("origin")
         findings.started_in = event.get("started_in")
         findings.count_rows = event.get("count_rows")

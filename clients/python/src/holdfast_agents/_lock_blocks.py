@@ -17,6 +17,7 @@ from ._blocking import CancelScope, finish
 from ._bridge.connection import Message, Request, result
 from ._durations import Seconds, in_seconds
 from ._execution import lock_gaps
+from ._execution.slots import field_of
 from ._holds import Grant, GrantOfCheck, Hold, enclosing, innermost
 from ._strict_reads import refuse_in_transaction
 from .client import Client, default_client
@@ -198,10 +199,14 @@ class _LockBlock(Generic[L]):
             return reentry
         self._refuse_own_lock_of_call()
         refuse_in_transaction("the release of hf.lock", "name the lock in its writes=…")
-        request: Request = client._child.connection().request("lock", **self._fields, in_workflow=run is not None)
+        connection = client._child.connection()
+        waiter = field_of("waiter", run.execution.waiter if run else None, connection)
+        request: Request = connection.request("lock", **self._fields, **waiter, in_workflow=run is not None)
         block: lock_gaps.LockBlock | None = None
         try:
             held: Message = await request.receive(blocks)
+            if run is not None and held.get("error", {}).get("code") == "suspended":
+                raise run.execution.suspend()
             result(held)
             if run is not None:
                 block = run.next(self._names, held["token"], blocks)

@@ -309,7 +309,11 @@ def _completed(info: RunInfo, failure: Exception | None) -> RunInfo:
     if info.overwriting:
         overwritten = "the undo of %s in the run %r may have overwritten the write of another run"
         logging.getLogger("holdfast_agents").warning(overwritten, ", ".join(info.overwriting), info.id)
-    if len(info.not_undone) > len(info.overwriting):
+    # Programs of earlier releases catch their own exception although a child's step stays.
+    if of_children := [work.tool for work in info.unfinished if work.effect is not None]:
+        staying = "the run %r has failed, and %s of its children is not undone"
+        logging.getLogger("holdfast_agents").warning(staying, info.id, ", ".join(of_children))
+    if len(info.not_undone) > len(info.overwriting) + len(of_children):
         # The caller must not take this for a failure that left nothing behind.
         rest = info.reason.rpartition(describe(failure)[-200:])[2].strip()
         raise RunFailed(info.id, info.status, f"{failure!r}. {rest}") from failure

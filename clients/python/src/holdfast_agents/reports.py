@@ -37,10 +37,12 @@ class UnfinishedWork:
     arguments: str
     """The beginning of the call's arguments, as JSON."""
     reason: str
+    effect: str | None = None
+    """The id of the effect for `client.effects.plan_undo`, if it stays in a child of the run."""
 
     @classmethod
     def _read(cls, fields: dict[str, Any]) -> UnfinishedWork:
-        return cls(fields["kind"], fields["tool"], fields["arguments"], fields["reason"])
+        return cls(fields["kind"], fields["tool"], fields["arguments"], fields["reason"], fields.get("effect"))
 
 
 @dataclass(frozen=True)
@@ -74,8 +76,8 @@ class RunInfo:
     """The result as it is stored."""
     questions: list[Question]
     not_undone: list[str] = field(default_factory=list)
-    """The steps that should have been undone, but were not: an undo failed, or the step's outcome is unknown. It also
-    has those of `overwriting`, because they too leave something for a person to check."""
+    """The steps that should have been undone, but were not: an undo failed, the step's outcome is unknown, or a
+    completed child has made it. It also has those of `overwriting`, which a person must check too."""
     changed: bool = False
     """Whether the run has failed because its code does not fit its journal. Nothing was undone then."""
     unserved: bool = False

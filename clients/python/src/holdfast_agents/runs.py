@@ -256,6 +256,7 @@ class Run(_ValueSteps):
         commutative: bool = False,
         turn: Seconds | None = None,
         returns: Any = None,
+        undo: Callable[..., Any] | None = None,
     ) -> Any: ...
     async def child(
         self,
@@ -269,6 +270,7 @@ class Run(_ValueSteps):
         commutative: bool = False,
         turn: Seconds | None = None,
         returns: Any = None,
+        undo: Any = _NO_INPUT,
         **keywords: Any,
     ) -> Any:
         """Start a run of a workflow or an agent for the workers, and wait for its result without a worker.
@@ -287,10 +289,16 @@ class Run(_ValueSteps):
             commutative: Whether the write is right in any order. It is then compared with no read.
             turn: The seconds for which the run keeps the names after a conflict; 60 by default.
             returns: With a name, the type to build from the result. Without it, the result is JSON.
+            undo: Is called with the child's arguments if the child has completed, and this run later fails or is
+                cancelled. It reads the child's result from `hf.call().result`. A value that is no function goes to the
+                workflow as a keyword.
             **keywords: The workflow's keyword arguments.
         """
         rules = CallRules.declared(locals())
         args = more if input is _NO_INPUT else (input, *more)
+        # No function can be a part of a run's input, so earlier releases had only other values under this name.
+        if undo is not _NO_INPUT and not callable(undo) and (undo is not None or _takes_undo(name)):
+            keywords["undo"], undo = undo, None
         if isinstance(name, str) and not more and not keywords:
             order = Order(name, args[0] if args else None, RunOptions())
         elif not isinstance(name, str) and hasattr(name, "_order"):
@@ -301,12 +309,26 @@ class Run(_ValueSteps):
         fields = rules.fields() | {"agent": order.name, "arguments": {"input": request["input"]}, "request": request}
         if self._execution.revision > 1:
             fields["identity"] = order.identity
-        text = await self._wait("run", order.name, key, **fields)
+        undo_step = None if undo is None or undo is _NO_INPUT else _undo_of_child(order.name, undo, args, keywords)
+        text = await self._execution.wait(
+            {"kind": "run", "name": order.name, "key": key, **fields}, self._blocks, undo_step
+        )
         return from_text(text, returns or Any) if isinstance(name, str) else name._result(text)
 
     async def check(self) -> None:
         """Raise `Suspended` unless this process still owns the run."""
         await self._execution.check(self._blocks)
+
+
+def _takes_undo(child: object) -> bool:
+    parameters = signature_of(function).parameters if callable(function := getattr(child, "function", None)) else {}
+    return any(name == "undo" or one.kind is one.VAR_KEYWORD for name, one in parameters.items())
+
+
+def _undo_of_child(name: str, undo: Callable[..., Any], args: tuple[Any, ...], keywords: dict[str, Any]) -> Step:
+    step = Step(undo, *args, **keywords).options(name=f"undo {name}")
+    step._is_undo = step._is_undo_of_child = True
+    return step
 
 
 class SyncRun(_View):
@@ -379,6 +401,7 @@ class SyncRun(_View):
         commutative: bool = False,
         turn: Seconds | None = None,
         returns: Any = None,
+        undo: Callable[..., Any] | None = None,
     ) -> Any: ...
     def child(self, *more: Any, **keywords: Any) -> Any:
         """The blocking form of `Run.child`."""

@@ -61,6 +61,8 @@ class Step(Generic[T]):
 
     _identity: Identity | None = None
     _is_undo: bool = False
+    _is_undo_of_child: bool = False
+    """Such an undo gets the result as a text, in which the journal of the child has it."""
     _undone_result: Any = None
     """In an operator's undo, the result of the effect."""
     _undo_of_tool: Callable[..., Any] | None = None

@@ -56,7 +56,7 @@ struct EffectsView: Sendable {
         let rows = Markup(effects) { effect in
             let state: Markup =
                 switch effect.undoMark {
-                case .done?: Tone.good.mark("undone")
+                case .done?, .byParent?: Tone.good.mark("undone")
                 case .failed?: Tone.bad.mark("not undone")
                 case .begun?, .byRun?, nil: Tone.wait.mark("begun")
                 }

@@ -64,6 +64,15 @@ extension Dashboard {
         }
         let unserved: Markup? = await unservedNotice([run])
         let misfit: Markup? = await misfitNotice([run])
+        let parkedChild = run.status.isOver ? nil : try? await services.runs.parkedChild(of: id)
+        let childNotice: Markup? = parkedChild.map { child, reason in
+            """
+            <p class="risk">Its child <a href="/runs/\(child.inPath)">\(child)</a> is parked:
+            \(.cut(reason, to: 2000))</p>
+            """
+        }
+        let mayResume = run.status.isOver && run.status != .completed
+        let finalReason = mayResume ? try await services.runs.obstacleToResuming(id) : nil
         let unfinished = end?.unfinished.isEmpty == false ? try await services.runs.effects.unfinished(of: id) : nil
         listed.unfinished = unfinished?.work.count
         var headline: String =
@@ -82,8 +91,8 @@ extension Dashboard {
         return Page(
             .runs, tone, headline, refresh: run.status.isOver ? 10 : 1,
             """
-            \(misfit ?? "")\(unserved ?? "")\(Self.facts(listed, view, timeline, task: entries))
-            \(Self.unfinishedWork(of: unfinished, mayResume: run.status != .completed, call.caller))
+            \(misfit ?? "")\(unserved ?? "")\(childNotice ?? "")\(Self.facts(listed, view, timeline, task: entries))
+            \(Self.unfinishedWork(of: unfinished, mayResume: mayResume && finalReason == nil, call.caller))
             \(try await cards(open, call.caller))\(awaited)\(published)
             \(answer ?? "")\(end.map(Self.failure) ?? "")
             \(Markup(end?.unused ?? []) { "<p class=\"risk\">Not used: \(.cut($0, to: 600))</p>" })
@@ -94,7 +103,7 @@ extension Dashboard {
             <ol class="steps" start="\((number - 1) * Self.stepsOnPage + 1)">\(Markup(shown, view.markup))</ol>
             \(.pages("/runs/\(id.inPath)?page=", number, hasNext: number < pages))
             \(.when(isCut, "<p class=\"quiet\">Show the later steps with: holdfast agent show \(id.shellWord)</p>"))
-            \(call.caller.scopes.contains(.run) ? Self.controls(run, isCut ? [] : entries, timeline) : "")
+            \(call.caller.scopes.contains(.run) ? Self.controls(run, isCut ? [] : entries, timeline, finalReason) : "")
             """)
     }
 
@@ -210,7 +219,10 @@ extension Dashboard {
             """
     }
 
-    private static func controls(_ run: RunInfo, _ entries: [RunEntry], _ timeline: RunTimeline) -> Markup {
+    /// - Parameter finalReason: Why the run cannot be resumed.
+    private static func controls(_ run: RunInfo, _ entries: [RunEntry], _ timeline: RunTimeline, _ finalReason: String?)
+        -> Markup
+    {
         let path = "/runs/\(run.id.inPath)"
         guard run.status.isOver else {
             let message: Markup = """
@@ -228,6 +240,7 @@ extension Dashboard {
         let (button, effect): (String, String)
         switch entries.undoProgress {
         case .notBegun:
+            if let finalReason { return "<h2>Repair</h2><p class=\"sheet\">No repair is left: \(finalReason).</p>" }
             (button, effect) = (
                 "Resume the run", "It goes on after its last step, and repeats no call that has ended."
             )

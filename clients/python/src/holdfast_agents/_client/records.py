@@ -101,6 +101,8 @@ class _RecordRequests(_Requests):
     ) -> AsyncRunHandle[Any]:
         """Start a copy of a run for the workers. It keeps the results of the first steps, and executes the others anew.
 
+        If the original has not completed, it ends for good, and the copy takes over the undos of the kept steps.
+
         Args:
             run: The id of the original. The copy does not belong to its thread.
             at: How many steps of a workflow, or turns of an agent file, to keep. Steps that ran together count as one.

@@ -23,7 +23,7 @@ from typing import Any, NoReturn, TypeVar
 
 from .. import _strict_reads, calls
 from .._blocking import finish
-from .._bridge.connection import Message, Request, encode
+from .._bridge.connection import Connection, Message, Request, encode
 from .._holds import held_locks
 from .._process import close_old_connections, is_in_transaction
 from ..errors import Disconnected, Invalid, Suspended, from_reply
@@ -96,6 +96,11 @@ class Execution:
     def has_open_steps(self) -> bool:
         """Whether a function runs, or the engine may be about to call one or to record its result."""
         return self._open_steps + self._open_cleanups > 0 or bool(self._tasks)
+
+    @property
+    def waiter(self) -> tuple[Connection, int] | None:
+        """Lets a cancellation of the run end a request that waits. Code that cleans up must get its answer."""
+        return None if self.is_suspended else (self.owner.connection, self.number)
 
     def suspend(self) -> Suspended:
         self.state = self.state.reaching(Phase.LEFT)
@@ -246,9 +251,7 @@ class Execution:
         requests = self._ask(described, blocks)
         for index, fields in enumerate(described):
             if "undo" in fields:
-                self._undos[requests[index].id] = (steps[index]._undo(), fields["arguments"])
-                if self.is_of_workflow and self.declared_refusals is None:
-                    warn_of_missing_refusals(self.event["name"])
+                self._keep_undo(requests[index], steps[index]._undo(), fields["arguments"])
             if "repeatable" in fields:
                 self._rechecks[requests[index].id] = (steps[index], fields["arguments"])
         if len(steps) == 1:
@@ -260,7 +263,7 @@ class Execution:
             raise next((failure for failure in failures if not isinstance(failure, Exception)), failures[0])
         return outcomes
 
-    async def wait(self, fields: Message, blocks: bool) -> Any:
+    async def wait(self, fields: Message, blocks: bool, undo: Step | None = None) -> Any:
         """Execute a step that has no function here: a question, a pause, a job or a run."""
         if (outer := calls.current.get()) is not None and outer.run == self.event["run"]:
             raise RuntimeError(f"{fields['name']} cannot wait inside the step {outer.name}: call it between steps")
@@ -271,7 +274,17 @@ class Execution:
             # The engine refuses a step that would wait, and lists it at the run's end.
             reply = await self.owner.connection.request("cleanup", execution=self.number, step=fields).reply(blocks)
             return self._outcome(fields["name"], reply, None)
-        return await self._complete(None, fields, self._ask([fields], blocks)[0], blocks)
+        if undo is not None:
+            fields["undo"] = undo._describe()
+        request = self._ask([fields], blocks)[0]
+        if undo is not None:
+            self._keep_undo(request, undo, fields["undo"]["arguments"])
+        return await self._complete(None, fields, request, blocks)
+
+    def _keep_undo(self, request: Request, undo: Step, arguments: Any) -> None:
+        self._undos[request.id] = (undo, arguments)
+        if self.is_of_workflow and self.declared_refusals is None:
+            warn_of_missing_refusals(self.event["name"])
 
     async def end(self, fields: Message, blocks: bool) -> None:
         """Tell how the code has ended, and undo steps if the engine asks for that."""

@@ -15,8 +15,9 @@ from ..errors import Invalid, Refused, StepFailed
 from ..runs import Run
 from ..steps import Step
 from ..tools import Effect, Tool
+from . import slots
 from .origins import last_result
-from .recording import Send
+from .recording import Send, setting
 from .request_keys import KEYS, lacks_key, recorded
 
 _REFUSALS: frozenset[str] = frozenset(
@@ -52,11 +53,14 @@ class ReplayedCode:
                 "this run: use run.child, or let it read for itself"
             )
 
+        waiter = self._run._execution.waiter
+
         async def attempt() -> Any:
             key: Message = {KEYS[op]: _derived_id(op)} if lacks_key(op, fields) else {}
             if op == "run.start":
                 call()._findings.watch.facts["only_starts"] = True
-            return _outcome(op, await send(fields | key))
+            with setting(slots.waiter, waiter):
+                return _outcome(op, await send(fields | key))
 
         # A repeated answer is harmless if it names the time of its question.
         effect: Effect = "idempotent" if op == "run.decide" and fields["asked"] else usual

@@ -8,7 +8,7 @@ from contextvars import ContextVar
 from typing import Any, Protocol
 
 from .._blocking import pause
-from .._bridge.connection import Message, Request
+from .._bridge.connection import Connection, Message, Request
 from ..errors import Disconnected, LeaseLost, Refused, Unavailable
 from .captures import digest
 
@@ -22,6 +22,11 @@ class Execution(Protocol):
 
     @property
     def is_suspended(self) -> bool: ...
+
+    @property
+    def waiter(self) -> tuple[Connection, int] | None: ...
+
+    def suspend(self) -> BaseException: ...
 
 
 class LostDuringWait(LeaseLost, Refused):

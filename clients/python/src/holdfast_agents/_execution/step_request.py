@@ -15,6 +15,7 @@ from .._bridge.connection import Message, Request
 from .._collisions import warn
 from .._findings import Findings
 from .._process import is_caused_by_exit
+from .._values.encoding import from_text
 from ..calls import Call
 from ..errors import describe, to_answer
 from ..steps import Step
@@ -150,6 +151,8 @@ class StepRequest:
             step, asked = step._reread(event["reread"], event["arguments"]), event["arguments"]
         if step._undone_result is not None:
             event = event | {"result": step._undone_result}
+        if step._is_undo_of_child:
+            event = event | {"result": from_text(event["result"])}
         if "unread" in event:
             warn(
                 f"{step.name} writes a name that its agent has not read, so nothing checks that write. If the agent "

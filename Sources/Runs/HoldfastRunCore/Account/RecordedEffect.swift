@@ -16,6 +16,17 @@ public struct RecordedEffect: Sendable, Hashable {
         case held
     }
 
+    package struct Undoer: Sendable, Hashable {
+        package let run: String
+        /// Whether that run has ended, and so must be resumed first.
+        package let isOver: Bool
+
+        package init(_ run: String, isOver: Bool) {
+            self.run = run
+            self.isOver = isOver
+        }
+    }
+
     public let run: String
     public let place: CallPlace
     /// The agent or the workflow of its run.
@@ -40,8 +51,14 @@ public struct RecordedEffect: Sendable, Hashable {
     /// When its run was created. A later run may have the same id.
     let created: WallTime
     var observation: CallObservation?
-    /// Whether its own run undoes it if that fails or is cancelled, and has not completed.
-    package internal(set) var isUndoneByRun: Bool = false
+    /// The idempotency key, which differs from ``id`` if the step has taken another one over after a rewind.
+    package var key = ""
+    /// Whether its step has an undo.
+    var isUndoable = false
+    /// The run that undoes it, unless that run completes: its own, a fork of that, or a run above.
+    package var undoer: Undoer?
+    /// Whether its run has gone on without the step, after a rewind or as a fork.
+    package var isLeftOver = false
     /// Whether ``result`` is only what a model has read.
     var hasShownResult: Bool = false
     /// The runs that the call says it has started. They may still be in an outbox, or gone.
@@ -78,72 +95,27 @@ public struct RecordedEffect: Sendable, Hashable {
 extension RecordedEffect {
     /// The effects in a run's journal, from its last call to its first.
     package static func all(in entries: [RunEntry], of run: String) -> [RecordedEffect] {
-        guard let first = entries.first, case .created(let request) = first.event,
-            entries.contains(where: { $0.effect != nil })
-        else { return [] }
-        let calls = CallTable(entries)
-        var effects: [CallPlace: RecordedEffect] = [:]
-        var approvers: [CallPlace: [String]] = [:]
-        var edits: [CallPlace: JSONValue] = [:]
-        // The calls that may have acted before their current attempt.
-        var doubted: Set<CallPlace> = []
-        var isCompleted: Bool = false
-        for entry in entries {
-            switch entry.event {
-            case .called(let place, _):
-                guard let note = entry.effect, let wanted = calls.wanted(at: place) else { continue }
-                if effects[place] != nil { doubted.insert(place) }
-                let arguments: JSONValue = note.arguments ?? edits[place] ?? wanted.parsedArguments
-                effects[place] = RecordedEffect(
-                    run: run, place: place, time: entry.at, arguments: arguments, approvers: approvers[place] ?? [],
-                    request: request, note: note, created: first.at)
-            case .decided(let place, let decision):
-                if case .approve(let arguments) = decision.verdict {
-                    if approvers[place]?.contains(decision.by) != true {
-                        approvers[place, default: []] += [decision.by]
-                    }
-                    edits[place] = arguments ?? edits[place]
-                }
-                if case .settle(let result) = decision.verdict { effects[place]?.succeed(with: result) }
-            case .ended(let place, .succeeded(let result), _) where entry.details?.isRolledBack != true:
-                effects[place]?.succeed(with: result, entry.details?.type)
-            case .ended(let place, .unknown, _), .retrying(let place, _, _, _): effects[place]?.state = .unknown
-            case .ended(let place, let outcome, _):
-                if case .failed = outcome, entry.details?.mayHaveTakenEffect == true {
-                    effects[place]?.state = .unknown
-                } else {
-                    (effects[place], edits[place]) = (nil, nil)
-                    doubted.remove(place)
-                }
-            case .asked(let place, let question):
-                effects[place]?.state = .unknown
-                if question.control?.followsRollback == true { effects[place] = nil }
-            case .deferred(let place, .until, _) where !doubted.contains(place): effects[place] = nil
-            case .finished(let end):
-                isCompleted = end.status == .completed
-                for (place, effect) in effects where effect.state == .inFlight { effects[place]?.state = .unknown }
-            default: break
-            }
-        }
-        let undone: Set<CallPlace> = calls.caller == .program ? StepState(replaying: entries).undone : []
-        return effects.values.sorted { $0.place > $1.place }.map { found in
-            var effect: Dictionary<CallPlace, RecordedEffect>.Values.Element = found
-            let call: CallTable.Call = calls[effect.place]
-            effect.observation = call.observation
-            effect.isUndoneByRun = calls.caller == .program && call.wanted.isUndoable && !isCompleted
-            if undone.contains(effect.place) { effect.state = .undone }
-            return effect
-        }
+        entries.contains { $0.effect != nil } ? RunAccount(entries, of: run)?.effects ?? [] : []
     }
 
-    /// Notes what a fork has done with this effect, if it has taken over its undo; see ``Takeover``.
-    /// - Parameter fork: The state of that fork.
-    package mutating func follow(_ fork: StepState, isCompleted: Bool) {
-        guard let kept = fork.request?.steps, kept.indices.contains(place.step - 1),
-            kept[place.step - 1].indices.contains(place.index), kept[place.step - 1][place.index].wanted.isUndoable
-        else { return }
-        isUndoneByRun = !isCompleted
-        if fork.undone.contains(place) { state = .undone }
+    /// Nil if the call has had no effect.
+    init?(_ entry: AccountEntry, _ calls: CallTable, of run: String, _ request: RunRequest, created: WallTime) {
+        let call = calls[entry.place]
+        guard let attempt = call.effect, entry.state.mayRemain || entry.state == .undone else { return nil }
+        self.init(
+            run: run, place: attempt.place, time: attempt.time,
+            arguments: attempt.note.arguments ?? attempt.edited ?? call.wanted.parsedArguments,
+            state: entry.state == .inFlight ? .inFlight : .unknown, request: request, note: attempt.note,
+            created: created)
+        key = "\(run):\(call.keyPlace ?? entry.place)"
+        observation = calls[attempt.place].observation
+        isUndoable = calls.caller == .program && call.wanted.isUndoable
+        isLeftOver = call.setAside != nil
+        if case .succeeded(let result)? = call.outcome { succeed(with: result, call.details) }
+        if case .decided(let decision) = call.stage, case .settle(let result) = decision.verdict {
+            succeed(with: result, call.details)
+        }
+        if entry.state == .undone { state = .undone }
     }
 
     /// The calls of a run that a switch holds.
@@ -164,9 +136,10 @@ extension RecordedEffect {
         return held.values.sorted { $0.place < $1.place }
     }
 
-    /// - Parameter facts: A client has reported them beside the result.
-    private mutating func succeed(with stored: JSONValue, _ facts: JSONValue? = .none) {
-        state = FrameworkValues.isToolError(stored) ? .unknown : .done
+    private mutating func succeed(with stored: JSONValue, _ details: CallDetails) {
+        let facts = details.type
+        // Releases up to 0.7.0 did not say whether a tool had refused.
+        state = details.refusal == nil && FrameworkValues.isToolError(stored) ? .unknown : .done
         let shown: JSONValue? = FrameworkValues.toolResult(stored)
         result = [facts?["returned"], stored["$found"], shown, stored].lazy.compactMap(\.self).first
         hasShownResult = shown != nil && facts?["returned"] == nil
@@ -183,12 +156,5 @@ extension ToolCall {
 extension CallTable {
     fileprivate func wanted(at place: CallPlace) -> ToolCall? {
         place.step <= steps.count && place.index < steps[place.step - 1].count ? self[place].wanted : nil
-    }
-}
-
-extension StepState {
-    package init(replaying entries: [RunEntry]) {
-        self.init()
-        for entry in entries { apply(entry) }
     }
 }

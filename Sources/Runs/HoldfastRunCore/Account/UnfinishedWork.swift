@@ -21,6 +21,8 @@ public struct UnfinishedWork: Sendable, Hashable, Codable {
     public let reason: String
     /// The digest by which another run says that it has done this work. Nil if none can.
     package var key: String?
+    /// The id of the effect that stays, if a run below the listed one has it.
+    package var effect: String?
 
     package init(_ kind: Kind, tool: String = "", arguments: String = "", reason: String = "") {
         self.kind = kind
@@ -36,6 +38,9 @@ public struct UnfinishedWork: Sendable, Hashable, Codable {
     /// The ``key`` of the work that ends when this run is stopped before its first step.
     package static func key(ofStarted run: String) -> String { RunNames.digest("started \(run)") }
 
+    /// The ``key`` of the work that ends when an operator undoes this effect.
+    package static func key(ofEffect id: String) -> String { RunNames.digest("effect \(id)") }
+
     /// Says in one clause what is left.
     package var summary: String {
         let call = tool.isEmpty ? "a call" : tool
@@ -48,10 +53,12 @@ public struct UnfinishedWork: Sendable, Hashable, Codable {
     }
 
     package var json: JSONValue {
-        [
+        var members: [String: JSONValue] = [
             "kind": .string(kind.rawValue), "tool": .string(tool), "arguments": .string(arguments),
             "reason": .string(reason),
         ]
+        members["effect"] = effect.map(JSONValue.string)
+        return .object(members)
     }
 
     package init?(stored json: JSONValue) {
@@ -59,6 +66,7 @@ public struct UnfinishedWork: Sendable, Hashable, Codable {
         self.init(
             kind, tool: json["tool"]?.string ?? "", arguments: json["arguments"]?.string ?? "",
             reason: json["reason"]?.string ?? "")
+        effect = json["effect"]?.string
     }
 }
 

@@ -1,0 +1,198 @@
+"""What a tree of runs has done is undone or listed, whichever way out an operator takes."""
+
+import pytest
+from support import LEASE, PATIENCE, eventually, store, until_waiting, worker
+
+import holdfast_agents as hf
+
+
+class Trips:
+    """A trip is paid, a child books the flight, and the event "hotel" says whether there is a room."""
+
+    def __init__(self, name, has_undo=False):
+        self.books = []
+        self.book = hf.tool(name=name, undo=lambda seat: self.books.remove(seat))(lambda seat: self.books.append(seat))
+
+        def unbook(seat):
+            self.books.remove(hf.call().result["booked"])
+
+        def trip(run):
+            run.step(self.books.append, "paid", undo=self.books.remove)
+            run.child(self.flight, "12A", **({"undo": unbook} if has_undo else {}))
+            if not run.receive("hotel"):
+                raise hf.Refused("no room")
+
+        self.flight = hf.Workflow(lambda run, seat: self.book(seat) or {"booked": seat}, name=f"{name}-f", refusals=())
+        self.trip = hf.Workflow(trip, name=name, refusals=())
+
+    def until_booked(self, **options):
+        handle = self.trip.start(**options)
+        eventually(lambda: "hotel" in str(hf.default_client().journal(handle.id)[-1]))
+        return handle
+
+
+def test_the_booking_of_a_completed_child_is_listed_until_an_operator_undoes_it(client, controls, name):
+    trips = Trips(name)
+    with worker(trips.trip, trips.flight):
+        (handle := trips.until_booked(context={"customer": name})).send("hotel", False)
+        (work,) = (end := handle.wait(PATIENCE)).unfinished
+        assert (trips.books, end.not_undone, work.kind) == (["12A"], [name], "undo")
+        with pytest.raises(hf.WrongState, match="unfinished work"):
+            client.erase(context={"customer": name})
+        controls.undo(controls.plan_undo([work.effect])).result(PATIENCE)
+    assert (trips.books, client.info(handle.id).unfinished) == ([], [])
+
+
+@pytest.mark.parametrize("end", [lambda handle: handle.send("hotel", False), hf.RunHandle.cancel])
+def test_a_child_with_an_undo_is_undone_once(controls, name, end):
+    trips = Trips(name, has_undo=True)
+    with worker(trips.trip, trips.flight):
+        handle = trips.until_booked()
+        assert f"the run {handle.id} would undo it" in controls.plan_undo(tool=name).items[0].reason
+        end(handle)
+        assert (handle.wait(PATIENCE).unfinished, trips.books) == ([], [])
+    assert [effect.state for effect in controls.list(tool=name).effects] == ["undone"]
+
+
+def test_a_workflow_still_gets_its_own_keyword_undo(name):
+    child = hf.Workflow(lambda run, undo: undo, name=f"{name}-child")
+    parent = hf.Workflow(lambda run: [run.child(child, undo=True), run.child(child, undo=None)], name=name)
+    with worker(parent, child):
+        assert parent.start().result(PATIENCE) == [True, None]
+
+
+def test_a_caller_gets_its_own_exception_although_the_step_of_a_child_stays(controls, name, caplog):
+    trips = Trips(name)
+
+    def trip(run):
+        trips.flight.run("12A")
+        raise hf.Refused("no room")
+
+    with pytest.raises(hf.Refused):
+        hf.run_sync(name, trip, id=name)
+    assert f"{name} of its children is not undone" in caplog.text
+
+
+def test_a_fork_ends_its_original_which_lists_what_the_fork_has_not_kept(client, controls, name):
+    trips = Trips(name)
+    with worker(trips.trip, trips.flight):
+        original = trips.until_booked()
+        fork = client.fork(original, at=1)
+        assert (original.info().status, original.info().not_undone) == ("cancelled", [name])
+        for way_out in (lambda: client.resume(original), lambda: client.fork(original, at=1)):
+            with pytest.raises(hf.WrongState, match=f"fork {fork.id} has replaced it"):
+                way_out()
+        assert not original.cancel()
+        fork.send("hotel", False)
+        fork.wait(PATIENCE)
+    assert trips.books == ["12A", "12A"], "the fork has paid the original's payment back"
+
+
+@pytest.mark.parametrize("answer", ["none", "approved"])
+def test_a_debt_outlasts_resumes_and_cancellations(client, name, answer):
+    def pay():
+        raise hf.Refused("locked") if answer == "approved" else ConnectionError
+
+    order = hf.Workflow(lambda run: run.step(pay, approve=answer == "approved"), name=name)
+    with worker(order):
+        until_waiting(handle := order.start())
+        client.approve(*client.questions(handle.id)) if answer == "approved" else handle.cancel()
+        eventually(lambda: handle.info().unfinished)
+        client.resume(handle.id)
+    # A worker without the code ends the run before it asks again.
+    handle.cancel()
+    with worker(hf.Workflow(lambda run: None, name=f"{name}-other")):
+        kinds = [work.kind for work in eventually(lambda: handle.info().unfinished)]
+    assert kinds == ["approved_call" if answer == "approved" else "unknown_outcome"]
+
+
+WAITS = {
+    "lock": lambda name, other: hf.lock(name, wait=None).__enter__(),
+    "result": lambda name, other: other.result(),
+    "reply": lambda name, other: other.request("price"),
+}
+
+
+@pytest.mark.parametrize("wait", WAITS)
+def test_a_cancellation_ends_every_wait(client, name, wait):
+    log, other = [], client.start(f"{name}-unserved")
+
+    def order(run):
+        run.step(log.append, "paid", undo=log.remove)
+        try:
+            log.append("waits")
+            WAITS[wait](name, other)
+        finally:
+            run.step(log.append, "cleaned")
+
+    with hf.lock(name, ttl=LEASE), worker(workflow := hf.Workflow(order, name=name, refusals=())):
+        handle = workflow.start()
+        eventually(lambda: "waits" in log)
+        handle.cancel()
+        assert (handle.wait(PATIENCE).status, log) == ("cancelled", ["waits", "cleaned"])
+    other.cancel()
+
+
+def test_a_deadline_ends_the_wait_for_an_earlier_run_of_the_conversation(name):
+    chat = hf.Workflow(lambda run: run.receive("end"), name=name)
+    with worker(chat):
+        first = chat.start(thread=name)
+        second = chat.start(thread=name, on_busy="queue", limits=hf.Limits(deadline=0.01))
+        assert second.wait(PATIENCE).reason == "cancelled: its deadline has passed"
+        first.cancel()
+
+
+def test_a_parked_run_is_resumed_at_its_rate_and_its_parent_shows_why_it_waits(client, name):
+    child = hf.Workflow(lambda run: 1 / 0, name=f"{name}-child", refusals=(), limits=hf.Limits(rate=hf.Rate(1, 3600)))
+    parent = hf.Workflow(lambda run: run.child(child), name=name)
+    with worker(parent, child):
+        handle = parent.start()
+        assert "ZeroDivisionError" in eventually(lambda: handle.info().obstacle)
+        client.resume(id := client.runs(parent=handle.id)[0].id)
+        eventually(lambda: "its turn" in str(client.journal(id)[-1]))
+        handle.cancel()
+
+
+def test_the_advice_for_a_run_that_has_ended_is_not_to_cancel_it(client, name):
+    def order(run):
+        try:
+            run.step(lambda: 1 / 0, effect="pure", attempts=1)
+        finally:
+            run.step(lambda: None, name="refund")
+
+    with pytest.raises(hf.StepFailed):
+        hf.Workflow(order, name=name, refusals=()).run(id=name)
+    assert "rewind it" in client.info(name).reason and "cancel" not in client.info(name).reason
+
+
+def test_tenants_take_turns_with_their_probes(client, name):
+    def save():
+        raise ConnectionError
+
+    retry = hf.Retry(total_time=30 * 86400)
+    order = hf.Workflow(lambda run: run.step(save, effect="idempotent", retry=retry), name=name)
+
+    def line():
+        keys = [key for key in store("KEYS", "rq:hf:parked:*:due") if name in str(store("ZRANGE", key, "0", "0"))]
+        return store("ZRANGE", keys[0], "0", "-1") if keys else []
+
+    with worker(order):
+        late = [order.start(id=f"{name}-{number}", context={"tenant": "late"}) for number in range(8)]
+        eventually(lambda: len(line()) == 7)
+        sound = order.start(id=f"{name}-sound", context={"tenant": "sound"})
+        waiting = eventually(lambda: (ids := line()) and sound.id in ids and ids)
+        for handle in (*late, sound):
+            handle.cancel()
+    assert waiting.index(sound.id) <= 2
+
+
+@pytest.mark.parametrize("owner", ["context", "thread"])
+def test_an_erasure_reaches_started_runs_unless_they_name_another_owner(client, name, owner):
+    def named(value):
+        return {"context": {"customer": value}} if owner == "context" else {"thread": value}
+
+    mail = hf.Workflow(lambda run: None, name=f"{name}-mail")
+    hf.run_sync(name, lambda run: [mail.start().id, mail.start(**named(f"{name}-bob")).id], id=name, **named(name))
+    own, other = client.info(name).result
+    assert client.erase(**named(name)).runs == 2
+    assert client.info(own) is None and client.cancel(other)
