@@ -9,6 +9,7 @@ import re
 import time
 import traceback
 from collections.abc import Awaitable, Callable, Iterator
+from dataclasses import dataclass
 from typing import Any, Literal
 
 import holdfast_agents as hf
@@ -31,23 +32,38 @@ _LONGEST_RETRY_AFTER: float = 1e6
 _PRINTED_CODE: re.Pattern[str] = re.compile(r"ResponseError\(code='(\w+)'|([a-z]+_[a-z_]+): ")
 
 
-async def verdict_on(run: hf.Run, error: Exception, blocks: bool) -> Verdict:
-    if isinstance(error, hf.Error) and not is_outage(error):  # No provider has raised it.
-        return "final"
-    verdict: Verdict = await run._execution.owner.connection.call(blocks, "model.verdict", failures=facts_of(error))
+@dataclass(frozen=True)
+class Probe:
+    """Providers refuse an empty account or a wrong setting with the same status as an input.
+
+    So a refused request is sent again without its newest input. If that succeeds, the conversation loses this input.
+    If it is refused too, the run waits as in an outage.
+    """
+
+    send: Callable[[], Awaitable[object]]
+    on_acceptance: Callable[[], Awaitable[None]] | None
+    """None if no conversation keeps the input."""
+
+
+async def verdict_on(run: hf.Run, error: Exception, blocks: bool, probe: Probe | None = None) -> Verdict:
+    verdict = await _verdict(run, error, blocks)
+    if verdict != "refused_input" or probe is None or probe.on_acceptance is None and run._execution.is_attached:
+        return verdict
+    try:
+        await probe.send()
+    except Exception as refusal:
+        return await _verdict(run, refusal, blocks, probe=True)
+    if probe.on_acceptance is not None:
+        await probe.on_acceptance()
     return verdict
 
 
-async def is_accepted(probe: Callable[[], Awaitable[object]]) -> bool:
-    """Providers refuse an empty account or a wrong setting with the same status as an input.
-
-    So a conversation loses its newest input only if `probe`, the same request without that input, succeeds.
-    """
-    try:
-        await probe()
-    except Exception:
-        return False
-    return True
+async def _verdict(run: hf.Run, error: Exception, blocks: bool, **fields: bool) -> Verdict:
+    if isinstance(error, hf.Error) and not is_outage(error):  # No provider has raised it.
+        return "final"
+    connection = run._execution.owner.connection
+    verdict: Verdict = await connection.call(blocks, "model.verdict", failures=facts_of(error), **fields)
+    return verdict
 
 
 def note(error: BaseException, **facts: Any) -> None:

@@ -12,7 +12,7 @@ import holdfast_agents as hf
 from .._blocking import finish
 from ..emitting import Part
 from ..errors import storable
-from .failures import Verdict, facts_of, retry_after, verdict_on
+from .failures import Probe, Verdict, facts_of, retry_after, verdict_on
 from .masks import masked
 from .tool_steps import digest, own_step
 
@@ -55,11 +55,11 @@ async def request_step(
     *,
     waits: bool = True,
     blocks: bool = False,
-    on_refusal: Callable[[], Awaitable[None]] | None = None,
+    probe: Probe | None = None,
 ) -> tuple[str, Any]:
     """Makes a request to a model a step, and another one after each pause. Returns the last key and the answer.
 
-    With `blocks`, neither this nor `request` suspends. `on_refusal` is called if the provider refuses the input.
+    With `blocks`, neither this nor `request` suspends.
     """
     outage: Outage = Outage()
 
@@ -67,9 +67,7 @@ async def request_step(
         try:
             return await request()
         except Exception as error:
-            verdict: Verdict = await verdict_on(run, error, blocks)
-            if verdict == "refused_input" and on_refusal is not None:
-                await on_refusal()
+            verdict: Verdict = await verdict_on(run, error, blocks, probe)
             if not waits or (pause := await outage.next_pause(run, error, verdict, blocks)) is None:
                 raise
             await announce(run, key, pause, error, blocks)

@@ -16,6 +16,7 @@ from langgraph.types import PregelExecutableTask
 
 from .._adapters import answers
 from .._adapters.answers import Dispatch
+from . import _middleware
 from ._invocation import current_invocation
 from ._private import CONFIG_KEY_CALL, PUSH
 from ._tasks import arun_task as _arun_task
@@ -41,16 +42,16 @@ def parse_input(original: Callable[..., Any], node: ToolNode, input: Any) -> Any
 
 def run_one(original: Callable[..., Any], node: ToolNode, call: ToolCall, input_type: str, runtime: Any) -> Any:
     if current_invocation() is None or (dispatch := _of_node.get()) is None:
-        return original(node, call, input_type, runtime)
+        return _middleware.run_one(original, node, call, input_type, runtime)
     dispatch.width = runtime.config.get("max_concurrency") or _usual_threads()
     with dispatch.making(call["id"]):
-        return original(node, call, input_type, runtime)
+        return _middleware.run_one(original, node, call, input_type, runtime)
 
 
 async def arun_one(original: Callable[..., Awaitable[Any]], node: ToolNode, call: ToolCall, *more: Any) -> Any:
     dispatch: Dispatch | None = None if current_invocation() is None else _of_node.get()
     with nullcontext() if dispatch is None else dispatch.making(call["id"]):
-        return await original(node, call, *more)
+        return await _middleware.arun_one(original, node, call, *more)
 
 
 def run_task(original: Callable[..., Any], task: PregelExecutableTask, policy: Any, configurable: Any = None) -> Any:

@@ -76,6 +76,7 @@ class Task:
         if not is_alone:
             Cohorts.of(run).begin(self.author, _cohort(task, loop))
         self._variants: dict[str, list[str]] = {}
+        self.calls_with_keys: set[str | None] = set()
         self._counts: Counter[str] = Counter()
         self._lock: threading.Lock = threading.Lock()
 
@@ -92,6 +93,7 @@ class Task:
         return next(((answer, call) for answer, call in calls if call["id"] == id), None)
 
     def key_of_call(self, name: str, id: str | None, arguments: Any, mask: Callable[[str], str]) -> CallKey:
+        self.calls_with_keys.add(id)
         released = digest([self.task.id, name, id, arguments])
         request = _masked_digest([name, arguments], mask)
         answer, call = self.recorded_call(id) or (None, None)

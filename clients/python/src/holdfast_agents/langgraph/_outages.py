@@ -14,7 +14,7 @@ import holdfast_agents as hf
 
 from .._adapters import failures, outages
 from .._adapters.outages import Outage
-from ._probe import is_accepted_without_input
+from ._probe import probe_after
 
 
 @dataclass(frozen=True)
@@ -51,9 +51,8 @@ class GraphOutage:
         if (found := next((each for each in self.errors if each[0] in causes), None)) is None:
             return False
         raised, task = found
-        verdict: failures.Verdict = await failures.verdict_on(self._run, error, blocks)
-        if verdict == "refused_input" and await is_accepted_without_input(raised, blocks):
-            await _call(on_refusal, blocks)
+        probe = probe_after(raised, lambda: _call(on_refusal, blocks), blocks)
+        verdict: failures.Verdict = await failures.verdict_on(self._run, error, blocks, probe)
         latest: _Pause = self._latest or _Pause(0, 0, task, 0, 0)
         outage: Outage = Outage(latest.pauses, latest.waited) if latest.task == task else Outage()
         if (seconds := await outage.next_pause(self._run, error, verdict, blocks)) is None:

@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 import traceback
+from collections.abc import Awaitable, Callable
 from typing import Any
 
 from langchain_core.language_models import BaseChatModel
 from langchain_core.messages import HumanMessage
 
-from .._adapters.failures import PROBE_TEXT, is_accepted
+from .._adapters.failures import PROBE_TEXT, Probe
 from ._unanswered import without_input
 
 
-async def is_accepted_without_input(error: BaseException, blocks: bool) -> bool:
-    """Call this outside of the graph, so that the probe's answer reaches neither its state nor its readers."""
+def probe_after(error: BaseException, on_acceptance: Callable[[], Awaitable[None]], blocks: bool) -> Probe | None:
+    """Send it outside of the graph, so that the probe's answer reaches neither its state nor its readers."""
     if (request := _request(error)) is None or (messages := without_input(request["messages"])) is None:
-        return False
+        return None
     if len(messages) < len(request["messages"]):
         messages.append(HumanMessage(PROBE_TEXT))
     model, options = request["self"], request["kwargs"] | {"stop": request.get("stop")}
@@ -30,7 +31,7 @@ async def is_accepted_without_input(error: BaseException, blocks: bool) -> bool:
             return [chunk async for chunk in model.astream(messages, **options)]
         return await model.ainvoke(messages, **options)
 
-    return await is_accepted(probe)
+    return Probe(probe, on_acceptance)
 
 
 def _request(error: BaseException) -> dict[str, Any] | None:

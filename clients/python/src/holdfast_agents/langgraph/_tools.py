@@ -19,7 +19,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
-from langchain_core.messages import ToolMessage
+from langchain_core.messages import ToolCall, ToolMessage
 from langchain_core.runnables import RunnableConfig
 from langchain_core.tools import BaseTool, ToolException
 from langgraph.errors import GraphBubbleUp
@@ -61,7 +61,7 @@ def execute_in_node(
         with _refusing_wrong_call(request):
             return original(_strict(node), _with_arguments(request, edited), input_type, config)
 
-    return _message(request.tool_call["name"], request.tool_call["id"], step.perform(call))
+    return message_of(request.tool_call["name"], request.tool_call["id"], step.perform(call))
 
 
 async def aexecute_in_node(
@@ -79,7 +79,7 @@ async def aexecute_in_node(
         with _refusing_wrong_call(request):
             return await original(_strict(node), _with_arguments(request, edited), input_type, config)
 
-    return _message(request.tool_call["name"], request.tool_call["id"], await step.aperform(call))
+    return message_of(request.tool_call["name"], request.tool_call["id"], await step.aperform(call))
 
 
 def run_tool(original: Callable[..., Any], tool: BaseTool, tool_input: Any, *args: Any, **kwargs: Any) -> Any:
@@ -154,7 +154,7 @@ class _DirectCall:
 
     def result(self, outcome: Outcome) -> Any:
         if self._id is not None:
-            return _message(self.tool.name, self._id, outcome)
+            return message_of(self.tool.name, self._id, outcome)
         return result_for_code(self.tool.name, outcome)
 
     def _named(self, input: Any) -> dict[str, Any]:
@@ -183,7 +183,7 @@ def _step_in_node(node: ToolNode, request: ToolCallRequest) -> Call | None:
     if (invocation := current_invocation()) is None:
         return None
     if request.tool is None:
-        return _step_of_removed_tool(invocation, request)
+        return stand_in(invocation, call)
     rules = _rules(invocation, call["name"], request.tool, node.tools_by_name)
     reject_inside_step(call["name"], rules)
     if hf.current_call() is not None or rules.effect == "delegate":
@@ -200,19 +200,19 @@ def _step_in_node(node: ToolNode, request: ToolCallRequest) -> Call | None:
     return step_of_call(invocation, call["name"], call["id"], arguments, rules, values, place, node, request)
 
 
-def _step_of_removed_tool(invocation: Invocation, request: ToolCallRequest) -> Call | None:
-    """Earlier code has asked for this step. The graph must not save a checkpoint behind it before it has ended."""
-    name, id = request.tool_call["name"], request.tool_call["id"]
+def stand_in(invocation: Invocation, call: ToolCall) -> Call | None:
+    """The step that an earlier execution has asked for, if the call no longer gets to its tool."""
+    name, id = call["name"], call["id"]
     if (task := current_task.get()) is None or hf.current_call() is not None or task.recorded_call(id) is None:
         return None
     # A key counts as a variant of its call, so a tool that the model has made up must not get one.
     if not any(record.tool == name for record in list(invocation.own.values())):
         return None
-    arguments = to_json(request.tool_call["args"], "the arguments", lenient=True)
+    arguments = to_json(call["args"], "the arguments", lenient=True)
     key = task.key_of_call(name, id, arguments, invocation.mask)
     if key.text not in invocation.own:
         return None
-    shared = SharedState(Author(task.graph_author), lambda: request.tool_call["args"])
+    shared = SharedState(Author(task.graph_author), lambda: call["args"])
     return Call(invocation, name, key, arguments, CallRules(effect="unprotected"), shared, call_id=id)
 
 
@@ -327,7 +327,7 @@ def _is_from_function(error: Exception) -> bool:
     return False
 
 
-def _message(name: str, id: str | None, outcome: Outcome) -> Any:
+def message_of(name: str, id: str | None, outcome: Outcome) -> Any:
     if outcome.kind != "returned":
         status = "error" if outcome.kind == "failed" else "success"
         text = f"{outcome.note}\n{as_text(outcome.value)}" if outcome.note else as_text(outcome.value)

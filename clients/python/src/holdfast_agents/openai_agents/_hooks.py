@@ -20,11 +20,13 @@ import holdfast_agents as hf
 from .._adapters.answers import Dispatch
 from .._adapters.versions import note_hook
 from .._effect_origin import within_agent
+from ._callback_hooks import filtered, hook_callbacks
+from ._filters import unfiltered
 from ._mcp import check_result
 from ._models import RecordedModel
 from ._plain_calls import check_plain_call
 from ._private import run_loop, tool_execution
-from ._scope import conversation_name, current_scope, recording_scope
+from ._scope import conversation_name, current_scope, recording_scope, replayable_scope
 from ._session import RecordedSession
 from ._table import reachable
 from ._tools import executable, protected, refuse_unrecordable
@@ -57,7 +59,10 @@ def install() -> None:
     @functools.wraps(sdk_tools)
     async def get_all_tools(agent: Agent[Any], context_wrapper: Any) -> list[Tool]:
         note_hook("get_all_tools")
-        tools: list[Tool] = await sdk_tools(agent, context_wrapper)
+        ask = functools.partial(sdk_tools, agent, context_wrapper)
+        if (recording := replayable_scope()) is not None:
+            recording.agent = agent
+        tools: list[Tool] = await filtered(agent, ask, lambda: unfiltered(agent))
         scope = current_scope()
         return tools if scope is None else protected(agent, tools, scope)
 
@@ -94,6 +99,7 @@ def install() -> None:
     execution._FunctionToolBatchExecutor._run_single_tool = make_call
     method: Any = extract_custom_data
     mcp._extract_custom_data = classmethod(method)
+    hook_callbacks()
 
 
 def refuse_unrecordable_run(input: object, options: Mapping[str, Any], interrupts: bool) -> None:

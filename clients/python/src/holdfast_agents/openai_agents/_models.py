@@ -16,15 +16,15 @@ from openai.types.responses import ResponseCompletedEvent, ResponseOutputItemDon
 import holdfast_agents as hf
 
 from .._adapters.conversation import AskedCall, ModelTurn, record_turn
-from .._adapters.failures import is_accepted, note
+from .._adapters.failures import Probe, note
 from .._adapters.outages import request_step
 from .._adapters.usage import awith_usage
 from ._events import TURN_DECISION, completion_of, events_of
+from ._filters import restore_offers
 from ._newest_input import probe_input
 from ._private import _response_usage_to_usage, construct_type
 from ._removed_tools import add_stand_ins
-from ._scope import Scope
-from ._tools import parsed_arguments
+from ._scope import Scope, parsed_arguments
 
 _OPTIONAL: tuple[str, ...] = ("raw_usage", *TURN_DECISION)
 
@@ -148,12 +148,14 @@ class RecordedModel(Model):
             return _stored(response, scope)
 
         async def on_refusal() -> None:
-            if (note_refusal := scope.on_refusal()) is not None and await is_accepted(lambda: self._probe(given)):
+            if (note_refusal := scope.on_refusal()) is not None:
                 await note_refusal()
+
+        probe = Probe(lambda: self._probe(given), None if scope.on_refusal() is None else on_refusal)
 
         while True:
             try:
-                key, recorded = await request_step(scope.run, lambda: scope.key("model"), ask, on_refusal=on_refusal)
+                key, recorded = await request_step(scope.run, lambda: scope.key("model"), ask, probe=probe)
                 response = _restored(recorded)
             except hf.StepFailed:
                 # Unless the model was asked, this failure is from before a crash. The SDK's next try has the next key.
@@ -162,6 +164,7 @@ class RecordedModel(Model):
             else:
                 scope.calls = [(item.call_id, item.name) for item in response.output if item.type == "function_call"]
                 record_turn(scope.run, key, _turn(self._model, response), _prompt(given))
+                await restore_offers(scope, key, given.get("tools", []), given.get("handoffs", []), response)
                 if not was_asked:
                     await add_stand_ins(scope, given.get("tools", []), given.get("handoffs", []), response)
                 return response

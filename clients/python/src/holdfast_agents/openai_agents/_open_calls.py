@@ -23,7 +23,7 @@ from .._adapters.journal_steps import JournalStep, journal_steps
 from .._adapters.tool_steps import digest
 from ._models import qualified
 from ._rejections import is_rejected
-from ._tools import parsed_arguments
+from ._scope import parsed_arguments
 
 _NAMESPACE: str = "openai-agents"
 

@@ -12,7 +12,7 @@ import holdfast_agents as hf
 from .._adapters.page_items import replayed_items
 from .._adapters.pages import Closing, Start, Turn
 from .._adapters.tool_steps import as_text
-from ._tools import parsed_arguments
+from ._scope import parsed_arguments
 
 
 def page_input(turn: Turn, start: Start) -> list[Any]:

@@ -5,7 +5,7 @@ from agents.mcp import MCPUtil
 from agents.mcp._compat import mcp_error_code, result_is_error
 from agents.memory.session import _call_session_method, _get_session_wrapper
 from agents.run import AgentRunner
-from agents.run_internal import run_loop, tool_execution
+from agents.run_internal import run_loop, tool_execution, turn_resolution
 from agents.tool_context import ToolContext
 from agents.usage import _attach_normalized_usage, _response_usage_to_usage
 from agents.util._approvals import evaluate_function_tool_approval
@@ -16,7 +16,7 @@ from .._adapters.private_names import PrivateNames
 __all__ = [
     "_attach_normalized_usage", "_call_session_method", "_get_session_wrapper", "_response_usage_to_usage",
     "construct_type", "evaluate_function_tool_approval", "mcp_error_code", "result_is_error", "run_loop",
-    "tool_execution",
+    "tool_execution", "turn_resolution",
 ]  # fmt: skip
 
 NAMES = PrivateNames(
@@ -35,9 +35,12 @@ NAMES = PrivateNames(
         (AgentRunner, "run_streamed", "self starting_agent input ..."),
         (MCPUtil, "_extract_custom_data", "* result ..."),
         (run_loop, "get_all_tools", "agent context_wrapper"),
+        (run_loop, "get_handoffs", "agent ..."),
         (run_loop, "get_model", "agent run_config"),
         (tool_execution, "_invoke_function_tool_with_metadata", "* function_tool context ..."),
         (tool_execution._FunctionToolBatchExecutor, "_run_single_tool", "self * tool_call ..."),
+        (tool_execution, "resolve_enabled_function_tools", "agent ..."),
+        (turn_resolution, "check_for_final_output_from_tools", "agent ..."),
     ],
     called=[
         (ItemHelpers._convert_tool_output_as_structured, 1, ""),

@@ -9,10 +9,9 @@ from agents.tool_context import ToolContext
 
 import holdfast_agents as hf
 
-from .._adapters.journal_steps import journal_steps
+from .._adapters.callbacks import recorded_steps
 from .._adapters.tool_steps import digest, next_numbered
-from ._scope import Scope
-from ._tools import parsed_arguments
+from ._scope import Scope, parsed_arguments
 
 
 async def add_stand_ins(scope: Scope, tools: list[Tool], handoffs: list[Any], answer: ModelResponse) -> None:
@@ -20,7 +19,7 @@ async def add_stand_ins(scope: Scope, tools: list[Tool], handoffs: list[Any], an
     known: set[str] = {tool.name for tool in tools} | {handoff.tool_name for handoff in handoffs}
     if not (missing := [item for item in answer.output if item.type == "function_call" and item.name not in known]):
         return
-    keys: set[str] = {step.key for step in journal_steps(await scope.run.client.aio.journal(scope.run.id))}
+    keys = await recorded_steps(scope.run)
     added: dict[str, FunctionTool] = {}
     for call in missing:
         tool = FunctionTool(call.name, "", {"type": "object"}, _refuse, strict_json_schema=False)

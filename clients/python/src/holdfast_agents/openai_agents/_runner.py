@@ -289,6 +289,7 @@ class DurableRunner:
         table = await checked_table(self._tools, agent, options.get("context"), outer.table if outer else None)
         scope = Scope(run, table, name, agent, is_of_earlier_release)
         scope.author = conversation_path(run, name, outer.author if outer else None)
+        scope.is_whole_run = call is not None
         scope.interrupts, scope.context = self._interrupts, options.get("context")
         is_started: bool = call is not None and (call.is_started or PAGE in call.details)
         if self._stream_tokens or (outer is None and not _has_guardrails(agent, options.get("run_config"))):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -14,7 +15,7 @@ import holdfast_agents as hf
 
 from .._adapters.authors import conversation_path
 from .._adapters.conversation import Streaming
-from .._adapters.tool_steps import digest, last_numbered, numbered
+from .._adapters.tool_steps import digest, last_numbered, next_numbered, numbered
 from .._values.references import Reference, weak_reference
 from ._states import plain_input
 from ._table import Table
@@ -47,6 +48,12 @@ class Scope:
     """Whether `needs_approval` interrupts the SDK's run, and does not ask through Holdfast."""
     has_hooks: bool = False
     """Whether the run has hooks, which get the results of tools."""
+    is_whole_run: bool = False
+    """Whether the run does nothing but hold this conversation."""
+    agent: Agent[Any] | None = None
+    """The agent whose turn it is."""
+    objections: dict[str, str] = field(default_factory=dict)
+    """By the ids of calls: why a callback that has allowed the call in an earlier execution objects now."""
     _callers_context: Reference = lambda: None
     """It is weak, because timers and connections keep a scope in their context variables after its run."""
 
@@ -66,6 +73,10 @@ class Scope:
     def answer(self) -> str:
         """The key of the latest request to the model."""
         return last_numbered(self.run, digest([self.name, "model"]))
+
+    @property
+    def next_answer(self) -> str:
+        return next_numbered(self.run, digest([self.name, "model"]))
 
     def inner(self, name: str, reserved_for: Agent[Any] | None = None) -> Scope:
         author = conversation_path(self.run, name, self.author)
@@ -96,7 +107,20 @@ def recording_scope() -> Scope | None:
     return current_scope() if hf.current_call() is None else None
 
 
+def replayable_scope() -> Scope | None:
+    """The recording scope, unless an earlier release has not recorded its conversation."""
+    return scope if (scope := recording_scope()) is not None and scope.is_recorded else None
+
+
 def conversation_name(run: hf.Run, agent: Agent[Any], input: Any) -> str:
     """The input is part of the name, so that agents which run side by side never get each other's answers."""
     outer = _current.get()
     return numbered(run, digest([outer and outer.name, agent.name, plain_input(input)]))
+
+
+def parsed_arguments(text: str) -> Any:
+    try:
+        arguments = json.loads(text or "{}")
+    except ValueError:
+        arguments = None
+    return arguments if isinstance(arguments, dict) else {"invalid": text}

@@ -33,16 +33,18 @@ import holdfast_agents as hf
 
 from .._adapters.answers import Place, place_among
 from .._adapters.authors import Author, Reader, SharedState, as_json, validated
+from .._adapters.callbacks import answer_of, refuse_new_call
 from .._adapters.kept_state import KeptState
 from .._adapters.page_calls import PageCall
 from .._adapters.page_items import mark_failed
 from .._adapters.tables import reject_inside_step
 from .._adapters.tool_steps import Outcome, ToolStep
 from .._rules import NO_RULES, CallRules
+from ._callbacks import REJECTED, was_rejected
 from ._mcp import judging_answers, readable_content, refuse_incomplete, refuse_own_retries
 from ._outputs import decoded, encoded, has_lost_object, plain_output, verdicts_in
 from ._private import evaluate_function_tool_approval
-from ._scope import Scope, recording_scope
+from ._scope import Scope, parsed_arguments, recording_scope
 from ._verdicts import Verdicts
 
 # The provider executes these, as a part of the model's answer.
@@ -107,7 +109,15 @@ def _as_step(
     )
 
     async def needs_approval(context: RunContextWrapper[Any], text: str, call: str) -> bool:
-        return (await evaluate_function_tool_approval(tool, context, text, call)).outcome == "require_approval"
+        async def ask() -> bool:
+            return (await evaluate_function_tool_approval(tool, context, text, call)).outcome == "require_approval"
+
+        if not callable(tool.needs_approval) or not scope.is_recorded:
+            return await ask()
+        answer = await answer_of(scope.run, scope.key("needs_approval", name, call), ask, bool)
+        if not answer.form and not answer.is_todays:
+            scope.objections[call] = "the call needs an approval now, which it did not need when it was asked for"
+        return bool(answer.form)
 
     async def invoke(context: ToolContext[Any], text: str) -> Any:
         if not scope.is_recorded and rules.effect != "pure":
@@ -132,11 +142,14 @@ def _as_step(
                 mark_failed(scope.run, context.tool_call_id)
                 return decoded(Outcome("failed", str(refusal)))
 
+        if tool.tool_input_guardrails and await was_rejected(scope, key):
+            return REJECTED
         output: Any = None
         written: list[Any] = []
 
         async def call(edited: Any) -> Any:
             nonlocal output
+            refuse_new_call(scope.objections.get(context.tool_call_id))
             output = await _execute(tool, rules, context, text if edited is None else json.dumps(edited))
             judged: list[Any] = await verdicts.judge(context, output) if is_listed else []
             written[:] = [encoded(tool, output, is_inspected, judged)]
@@ -244,11 +257,3 @@ def refuse_invalid(tool: FunctionTool, context: ToolContext[Any], text: str) -> 
             context._function_tool_arguments = inspected.owner(text, tool.name)
         except ModelBehaviorError as error:
             raise hf.Refused(str(error)) from error
-
-
-def parsed_arguments(text: str) -> Any:
-    try:
-        arguments = json.loads(text or "{}")
-    except ValueError:
-        arguments = None
-    return arguments if isinstance(arguments, dict) else {"invalid": text}

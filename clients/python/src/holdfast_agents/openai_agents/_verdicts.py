@@ -18,7 +18,9 @@ from agents import (
 )
 from agents.tool_context import ToolContext
 
+from ._callbacks import tool_guardrail_output
 from ._outputs import restored, stored
+from ._scope import replayable_scope
 
 
 class Verdicts:
@@ -65,5 +67,8 @@ class Verdicts:
 
     async def _answer(self, index: int, data: ToolOutputGuardrailData) -> ToolGuardrailFunctionOutput:
         if index >= len(verdicts := self._waiting.get(data.context.tool_call_id, [])):
-            return await self._guardrails[index].run(data)
+            guardrail = self._guardrails[index]
+            if (scope := replayable_scope()) is None:
+                return await guardrail.run(data)
+            return await tool_guardrail_output(scope, guardrail.get_name(), data, lambda: guardrail.run(data))
         return ToolGuardrailFunctionOutput(restored(verdicts[index]["info"]), verdicts[index]["behavior"])

@@ -24,7 +24,7 @@ from pydantic_ai.durable_exec import (
 import holdfast_agents as hf
 
 from .._adapters.conversation import AskedCall, ModelTurn, record_turn
-from .._adapters.failures import is_accepted
+from .._adapters.failures import Probe
 from .._adapters.outages import request_step
 from .._adapters.tool_steps import Role, digest, numbered, own_step, recording_run
 from .._execution.recording import setting
@@ -106,9 +106,9 @@ class _BoundOperation:
         try:
             if is_model:
                 waits: bool = not _has_fallback(context)
-                key, recorded = await request_step(
-                    run, lambda: numbered(run, stem), execute, waits=waits, on_refusal=lambda: self._probe(params)
-                )
+                probe = Probe(lambda: self._probe(params), None if scope().turn is None else _note_refusal)
+                scope().model_stem = stem
+                key, recorded = await request_step(run, lambda: numbered(run, stem), execute, waits=waits, probe=probe)
             else:
                 key = numbered(run, stem)
                 role: Role = None if is_users else "bookkeeping"
@@ -132,14 +132,8 @@ class _BoundOperation:
         return result
 
     async def _probe(self, params: Any) -> None:
-        """Notes a refusal if the request succeeds without its newest input."""
-        if scope().turn is None:
-            return
-        probe = replace(params, messages=probe_messages(params.messages))
         with setting(is_probing, True):
-            is_cause = await is_accepted(lambda: self._execute(probe))
-        if is_cause:
-            await _note_refusal()
+            await self._execute(replace(params, messages=probe_messages(params.messages)))
 
     async def _call_tool(self, run: hf.Run, params: Any, rules: CallRules) -> Result:
         tool, kind = getattr(params, "tool", None), getattr(self.operation.operation_id, "toolset_kind", None)

@@ -12,18 +12,21 @@ from typing import Any
 from pydantic import BaseModel, TypeAdapter, ValidationError
 from pydantic_ai import ModelResponse, RunContext, ToolsetTool
 from pydantic_ai.durable_exec import CallToolResult
+from pydantic_ai.exceptions import SkipToolExecution
 
 import holdfast_agents as hf
 
 from .._adapters.answers import Place, place_among
 from .._adapters.authors import SharedState, as_json, validated
+from .._adapters.callbacks import refuse_new_call
 from .._adapters.masks import masked
 from .._adapters.page_calls import PageCall
 from .._adapters.tool_steps import Outcome, ToolStep, as_text, digest, numbered
 from .._rules import CallRules
 from .._values.encoding import TEXTUAL
+from ..errors import storable
 from ._readers import author
-from ._scope import asked_call, scope
+from ._scope import asked_call, guarded_call, scope
 
 Result = dict[str, Any]
 _ALIASED: str = "aliased"
@@ -41,6 +44,10 @@ async def call_as_step(
     had_no_effect: Callable[[Result, dict[str, Any]], Awaitable[bool]] | None = None,
 ) -> Result:
     """`had_no_effect` is asked about an error. Unless it vouches for it, a person must find out what happened."""
+    if (guarded := guarded_call.get()) is not None and guarded.scope is scope():
+        if guarded.was_stopped:
+            raise SkipToolExecution(None)
+        guarded.has_step = True
     declared: str = name
     given = identity = as_json(arguments)
     asked = asked_call.get()
@@ -48,8 +55,10 @@ async def call_as_step(
     if asked is not None and (asked.tool_name, asked.args_as_dict()) != (name, given) and _knows_calls_by_answer(run):
         name, identity = asked.tool_name, asked.args_as_dict()
     key = numbered(run, digest([scope().name, context.tool_call_id, name, identity]))
+    is_hidden = not scope().hidden_tools.isdisjoint((context.run_step, each) for each in (name, declared))
 
     async def call(edited: Any) -> Result:
+        refuse_new_call(f"the tool {name} is no longer offered" if is_hidden else None)
         used = _as_recorded(run, arguments, hf.call().arguments) if edited is None else _validated(tool, edited)
         result = await execute(used)
         if rules.effect == "pure":
@@ -60,6 +69,8 @@ async def call_as_step(
         elif result["kind"] in _ERRORS and not (had_no_effect and await had_no_effect(result, used)):
             # Pydantic AI has caught this error to ask the model for another call.
             raise RuntimeError(f"the tool may have acted before this error: {as_text(readable(result))}")
+        elif result["kind"] in _ERRORS:
+            note_refusal(as_text(readable(result)))
         return result
 
     function = scope().functions.get(name)
@@ -69,6 +80,12 @@ async def call_as_step(
     step = ToolStep(name, key, given, rules, answer, readable, place=_place(context), shared=shared, state=state)
     step = dataclasses.replace(step, declared_name=declared)
     return _tool_result(await PageCall(run, step, context.tool_call_id).perform(call))
+
+
+def note_refusal(reason: str) -> None:
+    """Tells the engine that the result stands for a call without an effect, unless an earlier attempt had one."""
+    if not hf.call()._findings.may_have_acted:
+        hf.call()._findings.watch.facts["refusal"] = storable(reason[:500]) or "the tool has refused the call"
 
 
 def with_aliases(result: Any, dumped: Any) -> Result:

@@ -43,6 +43,8 @@ from .._collisions import warn
 from .._effect_origin import within_agent
 from .._execution.recording import setting
 from .._rules import NO_RULES, CallRules
+from . import _callbacks as _callbacks
+from . import _filters as _filters
 from ._backend import StepBackend, response_of
 from ._hooks import Supplier, supplier
 from ._outputs import function_names, output_as_step, output_function
@@ -166,7 +168,7 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         self._table.check(ctx)
         await _save_turn(ctx)
         if is_stand_in(tool_def):
-            return await call_stand_in(run, ctx, call)
+            return await call_stand_in(run, ctx, call, f"the tool {call.tool_name} no longer exists")
         rules = self._table.rules(call.tool_name, leaf_name(tool_def))
         delegates = rules.effect == "delegate" or (tool_def.durable is False and rules == NO_RULES)
         is_recorded = self._is_recorded(ctx, call, tool_def)

@@ -19,12 +19,13 @@ import holdfast_agents as hf
 from .._adapters.authors import SharedState, as_json
 from .._adapters.page_calls import PageCall
 from .._adapters.tool_steps import ToolStep, as_text, digest, numbered
+from .._execution.recording import setting
 from .._rules import CallRules
 from .._values.encoding import UNIONS, Mismatch
 from .._values.results import record, replay
-from ._calls import Result, readable
+from ._calls import Result, note_refusal, readable
 from ._readers import author
-from ._scope import scope
+from ._scope import scope, validated_outputs
 
 
 def stored_output(output: Any, data: Any, specification: Any) -> dict[str, Any]:
@@ -72,12 +73,17 @@ async def output_as_step(
     async def execute(edited: Any) -> Result:
         if edited is not None:
             raise hf.Refused(f"a person wants these arguments instead: {as_text(edited)}")
+        validated: list[object] = []
         try:
-            data, shape = record(await call(), hint, f"the result of the output function {name}")
-        except ModelRetry as retry:
-            return {"kind": "model_retry", "message": retry.message}
-        except ToolRetryError as retry:
-            return {"kind": "model_retry", "message": as_text(as_json(retry.tool_retry.content))}
+            with setting(validated_outputs, validated):
+                data, shape = record(await call(), hint, f"the result of the output function {name}")
+        except (ModelRetry, ToolRetryError) as retry:
+            message = retry.message if isinstance(retry, ModelRetry) else as_text(as_json(retry.tool_retry.content))
+            if validated:  # The function has returned, and so has had its effect.
+                hf.call()._findings.watch.facts["refusal"] = ""
+            else:
+                note_refusal(message)
+            return {"kind": "model_retry", "message": message}
         return {"kind": "output", "result": data, "shape": shape}
 
     key = numbered(run, digest([scope().name, context.tool_call_id, name, "output"]))

@@ -10,7 +10,7 @@ from pydantic_core import SchemaValidator, core_schema
 
 import holdfast_agents as hf
 
-from .._adapters.journal_steps import journal_steps
+from .._adapters.callbacks import recorded_steps
 from .._adapters.tool_steps import digest, next_numbered
 from .._execution.recording import setting
 from .._rules import NO_RULES
@@ -28,9 +28,8 @@ async def add_stand_ins(run: hf.Run, context: RunContext[Any], answer: ModelResp
         return
     if not (missing := [call for call in answer.tool_calls if call.tool_name not in manager.tools]):
         return
-    keys: set[str] = {step.key for step in journal_steps(await run.client.aio.journal(run.id))}
     for call in missing:
-        if next_numbered(run, digest([scope().name, call.tool_call_id, call.tool_name, call.args_as_dict()])) in keys:
+        if await has_step(run, call):
             manager.tools[call.tool_name] = ToolsetTool(
                 toolset=manager.toolset,
                 tool_def=ToolDefinition(name=call.tool_name, metadata={_REMOVED: True}),
@@ -39,13 +38,21 @@ async def add_stand_ins(run: hf.Run, context: RunContext[Any], answer: ModelResp
             )
 
 
+async def has_step(run: hf.Run, call: ToolCallPart) -> bool:
+    """Whether an earlier execution has asked for the step of this call."""
+    stem = digest([scope().name, call.tool_call_id, call.tool_name, call.args_as_dict()])
+    return next_numbered(run, stem) in await recorded_steps(run)
+
+
 def is_stand_in(definition: ToolDefinition) -> bool:
     return _REMOVED in (definition.metadata or {})
 
 
-async def call_stand_in(run: hf.Run, context: RunContext[Any], call: ToolCallPart) -> Any:
+async def call_stand_in(run: hf.Run, context: RunContext[Any], call: ToolCallPart, reason: str) -> Any:
+    """Returns the recorded outcome of the call's step. A call that has not been made yet is refused."""
+
     async def refuse(arguments: dict[str, Any]) -> Result:
-        raise hf.Refused(f"the tool {call.tool_name} no longer exists")
+        raise hf.Refused(reason)
 
     with setting(asked_call, call):
         result = await call_as_step(run, call.tool_name, call.args_as_dict(), context, None, NO_RULES, refuse)

@@ -12,6 +12,7 @@ import holdfast_agents as hf
 
 from .._adapters.conversation import Streaming
 from .._adapters.kept_state import KeptState
+from .._adapters.tool_steps import recording_run
 from .._rules import CallRules
 from ._history import ThreadTurn
 
@@ -39,6 +40,10 @@ class Scope:
 
     It is None before the first answer, when the calls come from the history.
     """
+    model_stem: str = ""
+    """That of the key of the latest request to the model."""
+    hidden_tools: set[tuple[int, str]] = field(default_factory=set)
+    """The tools that a filter had offered in an earlier execution and hides now, each with the number of the turn."""
     streaming: Streaming = "off"
     turn: ThreadTurn | None = None
     """Is set if the thread remembers this agent's messages."""
@@ -58,17 +63,35 @@ class Started:
     turn: ThreadTurn | None
 
 
+@dataclass
+class GuardedCall:
+    """A call on its way through the hooks and the toolsets, each of which may stop it before its step."""
+
+    scope: Scope
+    was_stopped: bool
+    """Whether one of them has done so in an earlier execution."""
+    has_step: bool = False
+
+
+guarded_call: ContextVar[GuardedCall | None] = ContextVar("holdfast_pydantic_ai_guarded_call", default=None)
 current_scope: ContextVar[Scope | None] = ContextVar("holdfast_pydantic_ai_scope", default=None)
 started: ContextVar[Started | None] = ContextVar("holdfast_pydantic_ai_started", default=None)
 asked_call: ContextVar[ToolCallPart | None] = ContextVar("holdfast_pydantic_ai_call", default=None)
 """The call as the model has made it. Toolsets get it with validated arguments, and perhaps under another name."""
 is_probing: ContextVar[bool] = ContextVar("holdfast_pydantic_ai_probing", default=False)
 """Whether a request only tests a refusal, so that nobody must see its answer."""
+validated_outputs: ContextVar[list[object] | None] = ContextVar("holdfast_pydantic_ai_validated", default=None)
+"""In the step of an output function, this gets each output that reaches a validator."""
 called_leaf: ContextVar[AbstractToolset[Any] | None] = ContextVar("holdfast_pydantic_ai_leaf", default=None)
 
 
 def scope() -> Scope:
     return current_scope.get() or Scope()
+
+
+def replayable_run() -> hf.Run | None:
+    """The run that records the current agent, unless the caller is inside a step."""
+    return run if (run := recording_run()) is not None and scope().run is run else None
 
 
 def asked_name() -> str | None:

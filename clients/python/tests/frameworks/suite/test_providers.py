@@ -188,6 +188,15 @@ async def test_input_stays_if_it_is_accepted_later_or_was_not_the_cause(kind, pr
 
 
 @in_loop
+async def test_a_run_waits_while_its_provider_refuses_every_request(kind, provider, name):  # noqa: F811
+    chat, errors = kind(name), [REFUSAL] * 2
+    provider.change = lambda text, events: errors.pop() if errors else events
+    async with hf.serving(chat.thing):
+        assert (await say(chat, "I am Ada.", name)).status == "completed"
+    assert ["Ada" in text for text in provider.requests] == [True, False, True]
+
+
+@in_loop
 async def test_the_photo_of_a_phone_reaches_the_model(kind, provider, name):  # noqa: F811
     chat, photo = kind(name), b"\xff\xd8\xff" + bytes(5_000_000)
     url = f"data:image/jpeg;base64,{base64.b64encode(photo).decode()}"
