@@ -304,9 +304,9 @@ add(
         module(
             "HoldfastMeasurement",
             [
-                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastJSON", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", "HoldfastWorkflows",
-                histogram, log,
+                "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastJSON", "HoldfastJobs",
+                "HoldfastLocks", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal",
+                "HoldfastWorkflows", histogram, log,
             ]),
         module("HoldfastHistory", ["HoldfastJSON", "HoldfastRuntime"]),
         // `make demo` compiles this without the command line.

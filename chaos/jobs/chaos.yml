@@ -4,7 +4,6 @@ application:
   worker: exec holdfast worker default --python mistakes --python repairs --allow-pickle --lease 3s --concurrency 1
   load: python orders.py load
   check: python orders.py check
-  queues: [default]
 # The rest is what `holdfast chaos new` writes.
 topology: {nodes: 3, workers: 3}
 faults:
@@ -13,4 +12,4 @@ faults:
   - {fault: pause, on: worker, every: 5s, for: 4s..5s, points: [step.inside]}
   - {fault: kill, on: node, every: 10s, for: 500ms..1s}
   - {fault: kill, on: store, every: 20s, for: 500ms..1s}
-budget: {seconds: 20, coverage: 20s, drain: 90s}
+budget: {seconds: 20, drain: 90s}

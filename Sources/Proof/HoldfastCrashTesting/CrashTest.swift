@@ -1,6 +1,7 @@
 package import HoldfastAgents
 import HoldfastChaos
 import HoldfastHTTP
+import HoldfastHistory
 package import HoldfastRuntime
 
 /// Tests whether a program has each of its effects exactly once, whatever fails and whenever.
@@ -15,6 +16,8 @@ package struct CrashTest: Sendable {
         package var jobs: Int = 4
         /// The most runs with faults, or the most interleavings of a race.
         package var runs: Int = 100
+        /// Whether the test may pass although ``runs`` has left faults out.
+        package var acceptsPartial: Bool = false
         /// Faults, boundaries, or runs such as `kill-after@effect-2`; empty for all.
         package var only: [String] = []
         /// The command line of the test, for the commands that repeat single runs.
@@ -104,6 +107,8 @@ package struct CrashTest: Sendable {
             return report
         }
         report.notes = (plan.omission.map { [$0] } ?? []) + check.notes(on: clean)
+        report.checklist = Checklist(acceptsPartial: options.acceptsPartial)
+        report.checklist?.add(tested: plan.injections.count, untested: plan.leftOut.map(\.name))
         let jobs: Int = file.separatesRuns ? options.jobs : 1
         progress(.planned(runs: plan.injections.count, boundaries: clean.boundaries.count, jobs: jobs))
         report.runs += try await plan.injections.run(atOnce: jobs) { injection in

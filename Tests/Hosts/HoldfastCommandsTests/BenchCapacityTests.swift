@@ -39,7 +39,7 @@ import Testing
     }
 
     /// A generous limit and a low ceiling, so that a busy machine holds it too.
-    private static let brief = "--seconds 0.3 --max-rate 10 --p99 20s"
+    private static let brief = "--seconds 0.3 --max-rate 10 --p99 20s --accept-partial"
 
     private func arguments(_ line: String, _ more: [String]) -> [String] {
         ["bench", "capacity"] + line.split(separator: " ").map(String.init) + more
@@ -108,7 +108,7 @@ import Testing
         try await withTemporaryDirectory { directory in
             let page = directory + "/page.html"
             let result = try report(
-                try await capacity("jobs --concurrency 2 --sleep 200ms --p99 20s --json --html", page))
+                try await capacity("jobs --concurrency 2 --sleep 200ms --p99 20s --accept-partial --json --html", page))
             #expect(try #require(result.capacity_per_s) <= 10 && !result.lower_bound)
             #expect(result.bottleneck?.kind == "the workers' slots", "\(result.headline)")
             let html = try String(contentsOfFile: page, encoding: .utf8)
@@ -119,11 +119,19 @@ import Testing
     }
 
     @Test func aLockThatIsHeldLimitsItsOwnRateAlsoWithANodeDown() async throws {
-        let result = try report(try await capacity("locks --names shared --hold 200ms --p99 20s --down 1 --json"))
+        let result = try report(
+            try await capacity("locks --names shared --hold 200ms --p99 20s --down 1 --accept-partial --json"))
         #expect(
             try #require(result.capacity_per_s) <= 5
                 && result.servers.map(\.down) == [true, false, false, false, false])
         #expect(result.bottleneck?.kind == "a contended lock", "\(result.headline)")
+    }
+
+    @Test func aRateIsConfirmedByEnoughOperationsOrSaysItsShare() async throws {
+        let whole = try report(try await capacity("jobs --seconds 0.3 --max-rate 50 --p99 20s --json"))
+        #expect(whole.stages.filter { $0.rate == whole.capacity_per_s }.map(\.due).reduce(0, +) >= 149)
+        let partial = try report(try await capacity("jobs \(Self.brief) --json"))
+        #expect(partial.headline[0].hasPrefix("Partial test of "), "\(partial.headline)")
     }
 
     @Test func theQuorumWaitsForItsFarthestNode() async throws {
@@ -162,7 +170,7 @@ import Testing
             #expect(inputs.all.withLock { Set($0) } == ["theirs", "a, \"b\"", "c"])
             #expect(inputs.all.withLock { $0.count } > result.stages.map(\.due).reduce(0, +))
             #expect(try await keys("rq:job:*", on: client) == ["rq:job:\(theirs)"])
-            #expect(try String(contentsOfFile: junit, encoding: .utf8).contains(#"tests="3" failures="1""#))
+            #expect(try String(contentsOfFile: junit, encoding: .utf8).contains(#"tests="4" failures="1""#))
         }
     }
 

@@ -67,7 +67,45 @@ import Testing
     @Test func aKillBetweenTwoJobsGivesNoVerdict() throws {
         let job: [Note] = [("w1", "working", ["a", "pay", "job", ""]), ("w1", "worked", ["a"])]
         #expect(try kills([serving] + job + [kill])?.verdict == .unknown)
-        #expect(try kills([serving, job[0], kill])?.verdict == .valid)
+        #expect(try kills([serving, job[0], kill, ("w2", "working", job[0].value)])?.verdict == .valid)
+    }
+
+    @Test func aKilledJobThatWasNotRepeatedNeverHolds() throws {
+        let killed: [Note] = [serving, ("w1", "working", ["a", "pay", "job", ""]), kill]
+        #expect(try kills(killed)?.verdict == .unknown)
+        #expect(try kills(killed + [("chaos", "at-most-once", ["a"])])?.verdict == .valid)
+    }
+
+    @Test func aCheckThatFailsBeforeTheJobsHaveEndedBlamesNobody() throws {
+        let history = try history([("chaos", "backlog", [3]), ("chaos", "checked", ["check", 1, ["7 is unpaid"]])])
+        #expect(ApplicationCheck.judge(history).first?.verdict == .unknown)
+    }
+
+    @Test(arguments: [true, false]) func thePlacesOfAStartNeedNoFault(forks: Bool) throws {
+        func job(_ number: Int64, _ places: HistoryValue) -> [Note] {
+            let id = HistoryValue.text("\(number)")
+            return [
+                ("w1", "working", [id, "pay", "job", ""]), ("w1", "passed", [id, places, .number(forks ? number : 0)]),
+                ("w1", "worked", [id]),
+            ]
+        }
+        func places(_ notes: [Note]) throws -> Set<String> {
+            Set(WorkLog(try history(notes)).places.filter { !$0.isEnd }.map(\.name))
+        }
+        let first = job(1, ["connect", "charge"])
+        #expect(try places(first) == ["connect", "charge"])
+        let usual = first + job(2, ["charge"]) + job(3, ["charge", "rare"])
+        #expect(try places(usual) == ["charge", "rare"])
+        let outage: [Note] = [("chaos", "fault", [1, "kill", "store-1", ""])] + job(4, ["rollback"])
+        #expect(try places(usual + outage + job(5, ["rollback"])) == ["charge", "rare"])
+    }
+
+    @Test func crashesAreToldWithTheirLastWords() throws {
+        let crash: Note = ("chaos", "crashed", ["load", "exit status 1", ["KeyError: 'url'"]])
+        #expect(
+            ApplicationCheck.crashes(in: try history([crash, crash])) == [
+                "The load has crashed (exit status 1), the first of 2 crashes. It wrote last: KeyError: 'url'"
+            ])
     }
 
     @Test func killsOfWorkersWithoutProbesAreNotJudged() throws {

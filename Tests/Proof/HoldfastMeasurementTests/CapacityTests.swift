@@ -36,9 +36,11 @@ import Testing
         var rates: [Double] = []
         while let (rate, phase) = search.next, rates.count < 100 {
             rates.append(rate)
-            search.record(held: holds(rate, phase))
+            let held = holds(rate, phase)
+            if held, phase == .confirming { return (rate, rates) }
+            search.record(held: held)
         }
-        return (search.capacity, rates)
+        return (nil, rates)
     }
 
     @Test func theSearchEndsJustBelowAnyCapacity() throws {
@@ -152,6 +154,78 @@ import Testing
     @Test func aStallAtALowRateIsNotTakenForTheBottleneck() {
         let stalled = stage(10, limit: .milliseconds(200), stall: 1..<2, use: use(machine: 1))
         #expect(stalled.verdict != .held && bottleneck([stalled, stage(70), stage(100)]) == .slots)
+    }
+
+    /// Operations that never wait. The first `slow` ones take three seconds, and the limit is one.
+    private func sample(
+        _ count: Int, at rate: Double = 10, slow: Int = 0, _ phase: CapacitySearch.Phase = .confirming,
+        followUps: (now: Duration, alone: Duration) = (.zero, .zero)
+    ) -> CapacityStage {
+        let operations = (0..<count).map { number in
+            let due = Double(number) / rate
+            return TimedOperation(
+                due: instant(due), submitted: instant(due),
+                outcome: .done(began: instant(due), ended: instant(due + (number < slow ? 3 : 0.1))))
+        }
+        return CapacityStage(
+            rate: rate, phase: phase, operations, use: use(machine: 1), kind: .jobs, limit: .seconds(1),
+            usual: .seconds(0.1), followUps: followUps)
+    }
+
+    @Test func aRateHoldsOnlyWithEnoughSamples() {
+        func finding(_ stages: CapacityStage...) -> RateEvidence.Finding { RateEvidence(for: 10, in: stages).finding }
+        #expect(finding(sample(23)) == .open && finding(sample(148)) == .open)
+        #expect(finding(sample(149)) == .holds && finding(sample(100), sample(49)) == .holds)
+        #expect(finding(sample(235, slow: 1)) == .open && finding(sample(236, slow: 1)) == .holds)
+        #expect(finding(sample(149, slow: 2)) == .broken && finding(sample(149, .raising)) == .open)
+        #expect(finding(sample(1000, at: 5), sample(23)) == .open)
+    }
+
+    @Test func aContraryStageMustBeOutweighed() {
+        for contrary in [sample(40, at: 5, slow: 8, .raising), sample(40, at: 20, slow: 8)] {
+            #expect(RateEvidence(for: 10, in: [contrary, sample(700)]).finding == .open)
+            #expect(RateEvidence(for: 10, in: [contrary, sample(760)]).finding == .holds)
+        }
+        #expect(RateEvidence(for: 10, in: [sample(40, at: 20, slow: 8, .raising), sample(149)]).finding == .holds)
+    }
+
+    @Test func workThatIsSlowAtHalfTheRateEndsTheSearch() {
+        var search = CapacitySearch(from: 8, ceiling: 8)
+        search.record(held: true)
+        search.recordSlowWork()
+        #expect(search.next?.rate == 4)
+        search.recordSlowWork()
+        #expect(search.next == nil && bottleneck([sample(40, slow: 2)]) == .slowWork)
+    }
+
+    @Test func theJobsThatTheWorkEnqueuesCount() {
+        let steady = sample(50, followUps: (.seconds(0.5), .seconds(0.5)))
+        #expect(steady.verdict == .held && steady.latency.percentile(50)?.milliseconds == 600)
+        let piled = sample(50, followUps: (.seconds(0.5), .seconds(0.1)))
+        #expect(piled.verdict == .backlog && bottleneck([piled]) == .followUps)
+    }
+
+    @Test func errorsDeathsAndQuotasAreNamedBeforeTheMachine() {
+        var busy = use(machine: 1)
+        #expect(bottleneck([stage(70, failing: 9, use: busy)]) == .errors)
+        #expect(bottleneck([stage(100, use: busy), stage(120, failing: 9, use: busy)], alone: 0.01) == .errors)
+        busy.throttled = 0.9
+        #expect(bottleneck([stage(100, use: busy)], alone: 0.01) == .quota)
+        busy.deadWorkers = ["w"]
+        #expect(bottleneck([stage(100, use: busy)]) == .deadWorker)
+    }
+
+    @Test(arguments: [
+        ("0::/pod/app\n", "/sys/fs/cgroup/pod/cpu.stat"), ("0::/\n", "/sys/fs/cgroup/cpu.stat"),
+        ("4:memory:/a\n3:cpu,cpuacct:/docker/1\n", "/sys/fs/cgroup/cpu/cpu.stat"),
+    ])
+    func theQuotaOfAnyGroupAboveIsSeen(groups: String, file: String) {
+        func quota(_ periods: Int, _ throttled: Int) -> CPUQuota {
+            let files = ["/proc/self/cgroup": groups, file: "nr_periods \(periods)\nnr_throttled \(throttled)\n"]
+            return CPUQuota { files[$0] ?? "" }
+        }
+        #expect(quota(30, 20).throttledShare(since: quota(10, 5)) == 0.75)
+        #expect(quota(0, 0).throttledShare(since: quota(0, 0)) == 0)
     }
 
     @Test func theUsualLimitLeavesRoomForTheWork() {

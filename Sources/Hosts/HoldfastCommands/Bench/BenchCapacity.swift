@@ -12,8 +12,8 @@ struct BenchCapacity: AsyncParsableCommand {
             last good rate. It saturates the servers that the options or variables name, so keep it away from \
             production. If none is named, it starts its own. docs/verify/capacity.md explains the results.
 
-            Exit status: 0 a rate holds, 1 none holds, the work fails or a threshold is missed, 69 a server does not \
-            answer, 130 interrupted.
+            Exit status: 0 a rate holds, 1 none holds, the work fails or a threshold is missed, 2 there is no verdict, \
+            69 a server does not answer, 130 interrupted.
 
             Examples:
               holdfast bench capacity locks --p99 20ms --html locks.html

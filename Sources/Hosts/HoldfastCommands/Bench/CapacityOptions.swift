@@ -26,6 +26,7 @@ struct CapacityOptions: ParsableArguments {
     @Option(help: "When the servers that the command starts sync their writes. Default: as with 'holdfast cluster up'.")
     var fsync: AppendFsync?
 
+    @OptionGroup var partial: PartialOption
     @OptionGroup var results: ResultOptions
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
@@ -90,7 +91,8 @@ struct CapacityOptions: ParsableArguments {
     private func benchmark(on servers: BenchServers, ceiling: Double) throws -> CapacityBenchmark {
         CapacityBenchmark(
             on: servers, limit: p99?.duration, ceiling: maxRate ?? ceiling, span: .seconds(seconds),
-            thresholds: try results.thresholds(), machine: MachineFacts(holdfast: Version.text),
+            thresholds: try results.thresholds(), acceptsPartial: partial.acceptPartial,
+            machine: MachineFacts(holdfast: Version.text),
             showsProgress: !output.json && !output.quiet)
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import HoldfastHistory
 import HoldfastMeasurement
 import HoldfastRuntime
 
@@ -37,9 +38,12 @@ struct ResultOptions: ParsableArguments {
             let command = Self.repetition(try GivenArguments.texts(GivenArguments.words))
             try OutputFile.write(result.page(command: command), to: html)
         }
-        if let failed = result.checks.first(where: { $0.verdict == .failed }) { throw CommandFailure(failed.complaint) }
-        if let open = result.checks.first(where: { $0.verdict == .undecided }) {
-            throw CommandFailure(open.complaint, code: .undecided)
+        let conclusion = result.conclusion
+        if conclusion.verdict != .valid {
+            let complaint = result.checks.first { $0.verdict == conclusion.verdict }?.complaint
+            throw CommandFailure(
+                complaint ?? conclusion.headline("there is no verdict."),
+                code: conclusion.verdict == .invalid ? .failed : .undecided)
         }
         try shown.get()
     }

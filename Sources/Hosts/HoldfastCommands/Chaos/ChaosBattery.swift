@@ -8,6 +8,7 @@ struct ChaosBattery {
     private let output: OutputOptions
     private let report: String?
     private let program: String
+    private let acceptsPartial: Bool
     private var results: [ChaosResult] = []
     private var hunts: [MutantHunt] = []
 
@@ -15,11 +16,12 @@ struct ChaosBattery {
     private static let attempts: UInt64 = 5
 
     /// - Throws: `ChaosError` when the reports could not be written.
-    init(output: OutputOptions, report: String?, program: String) throws {
+    init(output: OutputOptions, report: String?, program: String, acceptsPartial: Bool) throws {
         if let report { try ReportDirectory(report).prepare() }
         self.output = output
         self.report = report
         self.program = program
+        self.acceptsPartial = acceptsPartial
     }
 
     mutating func run(_ scenario: Scenario, source: Data, seed: UInt64, mutant: Mutant?) async throws {
@@ -52,6 +54,7 @@ struct ChaosBattery {
         var options = ChaosOptions(program: program)
         options.seed = seed
         options.mutant = mutant
+        options.acceptsPartial = acceptsPartial
         let without = mutant.map { ", WITHOUT a protection: \($0.rawValue)" } ?? ""
         try output.remark("\(scenario.name), seed \(seed), \(scenario.budget.seconds) s\(without)")
         let view = ChaosView(isShown: !output.json && !output.quiet, seconds: scenario.budget.seconds)
@@ -73,6 +76,6 @@ struct ChaosBattery {
         let summary = BatterySummary(results, hunts)
         if output.json { try Output.standard.json(summary) } else { try ChaosTable.write(summary, quiet: output.quiet) }
         if let report { try ReportDirectory(report).write(summary) }
-        if summary.verdict != .valid { throw ArgumentParser.ExitCode(summary.verdict.exitStatus) }
+        try summary.conclusion.exit()
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import HoldfastChaos
+import HoldfastHistory
 
 struct ChaosReplay: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -27,7 +28,9 @@ struct ChaosReplay: AsyncParsableCommand {
     private func replay() async throws {
         let earlier = ReportDirectory(directory)
         let result = try earlier.result()
-        var battery = try ChaosBattery(output: output, report: report, program: try OwnProgram.path())
+        var battery = try ChaosBattery(
+            output: output, report: report, program: try OwnProgram.path(),
+            acceptsPartial: result.checklist?.acceptsPartial ?? false)
         try await battery.run(
             try earlier.scenarioToReplay(), source: try Scenario.source("\(directory)/scenario.yml"),
             seed: result.seed, mutant: result.mutant)

@@ -34,7 +34,7 @@ struct ChaosReport: AsyncParsableCommand {
             try ChaosTable.write(result, quiet: output.quiet)
             try output.remark("Wrote \(directory)/report.html.")
         }
-        if result.verdict != .valid { throw ArgumentParser.ExitCode(result.verdict.exitStatus) }
+        try result.conclusion.exit()
     }
 }
 

@@ -48,6 +48,7 @@ struct ChaosRunCommand: AsyncParsableCommand {
         completion: .directory)
     var report: String?
 
+    @OptionGroup var partial: PartialOption
     @OptionGroup var output: OutputOptions
 
     func validate() throws {
@@ -93,7 +94,8 @@ struct ChaosRunCommand: AsyncParsableCommand {
         if let mutant = mutant.flatMap(Mutant.init), scenarios.allSatisfy({ (try? $0.scenario.check(mutant)) == nil }) {
             try scenarios.first?.scenario.check(mutant)
         }
-        var battery = try ChaosBattery(output: output, report: report, program: try OwnProgram.path())
+        var battery = try ChaosBattery(
+            output: output, report: report, program: try OwnProgram.path(), acceptsPartial: partial.acceptPartial)
         for (source, scenario) in scenarios {
             for run in 0..<UInt64(seeds) {
                 try await battery.run(scenario, source: source, seed: seed &+ run, mutant: mutant.flatMap(Mutant.init))

@@ -7,7 +7,9 @@ enum ChaosTable {
         let palette = Palette(for: .standard)
         let output = Output.standard
         if quiet {
-            try output.line("\(result.scenario) seed \(result.seed): \(result.verdict.rawValue)")
+            let isPartial = result.verdict == .valid && result.conclusion.checklist.rest != nil
+            let share = isPartial ? ", for \(result.conclusion.checklist.share)" : ""
+            try output.line("\(result.scenario) seed \(result.seed): \(result.verdict.rawValue)\(share)")
             for judgement in result.judgements where result.verdict == .unknown {
                 if let doubt = judgement.doubt { try Output.error.line("\(judgement.guarantee): \(doubt)".visible) }
             }
@@ -138,12 +140,13 @@ enum ChaosTable {
         if quiet, summary.verdict == told { return }
         let runs = summary.results.count == 1 ? "1 run" : "\(summary.results.count) runs"
         let mutants = summary.hunts.isEmpty ? "" : ", \(summary.hunts.count) mutants"
-        let sentence =
-            switch summary.verdict {
-            case .valid: Style.green("Every guarantee held in \(runs)\(mutants).", palette)
-            case .invalid: Style.red("A guarantee was violated, or a mutant survived (\(runs)\(mutants)).", palette)
-            case .unknown: Style.yellow("Some guarantees could not be decided (\(runs)\(mutants)).", palette)
+        let conclusion = summary.conclusion
+        let (sentence, style): (String, Style) =
+            switch conclusion.verdict {
+            case .valid: ("Every guarantee held in \(runs)\(mutants).", .green)
+            case .invalid: ("A guarantee was violated, or a mutant survived (\(runs)\(mutants)).", .red)
+            case .unknown: ("Some guarantees could not be decided (\(runs)\(mutants)).", .yellow)
             }
-        try Output.standard.line(sentence)
+        try Output.standard.line(style(conclusion.headline(sentence).visible, palette))
     }
 }

@@ -68,9 +68,10 @@ struct VerifyAgent: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The most runs with faults, or interleavings, 10 to 10000. Beyond it, they are sampled.", valueName: "count"
+            "The most runs, 10 to 10000; beyond it, they are sampled. Default: all faults, or 100 interleavings.",
+            valueName: "count"
         ))
-    var runs: Int = CrashTest.Options().runs
+    var runs: Int?
 
     @Option(help: ArgumentHelp("How many runs go at once, 1 to 64.", valueName: "count"))
     var jobs: Int = CrashTest.Options().jobs
@@ -80,7 +81,7 @@ struct VerifyAgent: AsyncParsableCommand {
     @ParentCommand var parent: VerifyCommand
 
     func validate() throws {
-        guard (10...10_000).contains(runs) else { throw ValidationError("--runs must be 10 to 10000.") }
+        guard (10...10_000).contains(runs ?? 10) else { throw ValidationError("--runs must be 10 to 10000.") }
         guard (1...64).contains(jobs) else { throw ValidationError("--jobs must be 1 to 64.") }
         if race, !new { throw ValidationError("--race goes with --new. A file with 'race' needs no flag.") }
         if new, record != nil { throw ValidationError("Give --new first, adapt the file, and then give --record.") }
@@ -165,7 +166,8 @@ struct VerifyAgent: AsyncParsableCommand {
 
     private func test(_ crashFile: CrashFile, _ script: ScriptedModel?) async throws -> CrashReport {
         var options: CrashTest.Options = CrashTest.Options()
-        (options.seed, options.jobs, options.runs) = (common.seed, jobs, runs)
+        (options.seed, options.jobs, options.runs) = (common.seed, jobs, runs ?? (crashFile.isRace ? 100 : 10_000))
+        options.acceptsPartial = common.partial.acceptPartial
         options.only = (only ?? "").split(separator: ",").map { $0.trimmingCharacters(in: .whitespaces) }
         options.command += " \(file.shellWord)" + (model.map { " --model \($0.shellWord)" } ?? "")
         try output.remark(
@@ -178,7 +180,7 @@ struct VerifyAgent: AsyncParsableCommand {
     }
 
     private func finish(_ report: CrashReport) throws {
-        try conclude(report.verdict, files: [(common.junit, { report.junit }), (common.html, { report.page })]) {
+        try conclude(report.conclusion, files: [(common.junit, { report.junit }), (common.html, { report.page })]) {
             if output.json { return try Output.standard.json(report) }
             try CrashTable.write(report, quiet: output.quiet)
         }

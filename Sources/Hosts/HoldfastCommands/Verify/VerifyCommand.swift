@@ -150,6 +150,7 @@ struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
         options.rate = rate
         options.seed = common.seed
         options.adapter = adapter
+        options.acceptsPartial = common.partial.acceptPartial
         options.accepted = accept.flatMap(\.names)
         if let faults { options.faults = faults.kinds }
         options.tls = try connection.tls.provider(for: servers)
@@ -215,9 +216,13 @@ struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
             (common.html, { outcome.page(command: repetition(namesNodes: namesNodes)) }),
             (history, { try outcome.history.text() }),
         ]
-        try conclude(outcome.result.verdict, files: files) {
+        try conclude(outcome.result.conclusion, files: files) {
             if output.json { return try Output.standard.json(outcome.result) }
             try ChaosTable.write(outcome.result, quiet: output.quiet)
+            let conclusion = outcome.result.conclusion
+            guard !output.quiet, conclusion.verdict != .invalid, conclusion.checklist.rest != nil else { return }
+            let sentence = conclusion.verdict == .valid ? "Every guarantee held." : "There is no verdict."
+            try Output.standard.line(conclusion.headline(sentence).visible)
         }
     }
 
@@ -240,6 +245,7 @@ struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
         if !accept.isEmpty {
             words.append("--accept \(accept.flatMap(\.names).map(\.description).joined(separator: ","))")
         }
+        if common.partial.acceptPartial { words.append("--accept-partial") }
         if force { words.append("--force") }
         return words.joined(separator: " ")
     }

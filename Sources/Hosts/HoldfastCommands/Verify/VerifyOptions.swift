@@ -13,11 +13,13 @@ struct VerifyOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp("Write the report to this file as one HTML page.", valueName: "file"), completion: .file())
     var html: String?
+
+    @OptionGroup var partial: PartialOption
 }
 
 /// Shows a verdict, writes the files that have a path, and ends with the verdict's exit status.
 func conclude(
-    _ verdict: Verdict, files: [(path: String?, text: () throws -> String)], show: () throws -> Void
+    _ conclusion: Conclusion, files: [(path: String?, text: () throws -> String)], show: () throws -> Void
 ) throws {
     // A full disk must not hide the verdict, and an output that fails must not cost the others.
     let shown: Result<Void, any Error> = Result(catching: show)
@@ -25,5 +27,5 @@ func conclude(
         Result { if let path { try OutputFile.write(try text(), to: path) } }
     }
     for result in written + [shown] { try result.get() }
-    if verdict != .valid { throw ArgumentParser.ExitCode(verdict.exitStatus) }
+    try conclusion.exit()
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import HoldfastHistory
 import HoldfastProcess
 import HoldfastRaces
 
@@ -89,6 +90,9 @@ struct VerifyRace: AsyncParsableCommand {
 
     func validate() throws {
         if [first, second, setup, observe, serve].contains("") { throw ValidationError("A command line is empty.") }
+        if common.partial.acceptPartial {
+            throw ValidationError("--accept-partial does not apply: this search makes all runs that a pass needs.")
+        }
         // The parser accepts the options of 'holdfast verify' here too.
         if parent.hasOptionsForLocks {
             throw ValidationError(
@@ -114,7 +118,9 @@ struct VerifyRace: AsyncParsableCommand {
             guard let lockNodes else { return try await search(on: servers) }
             return try await servers.withNodes(lockNodes, search)
         }
-        try conclude(report.verdict, files: [(common.junit, { report.junit }), (common.html, { report.html })]) {
+        try conclude(
+            Conclusion(report.verdict), files: [(common.junit, { report.junit }), (common.html, { report.html })]
+        ) {
             if output.json { return try Output.standard.json(report) }
             if !output.quiet || !report.hasPassed { try Output.standard.line(report.description) }
         }

@@ -30,16 +30,16 @@ package struct ChaosProbe: Sendable {
     func beginJob(_ id: String, function: String, payload: JobPayload) {
         let lists = (try? payload.call()).map { [$0.arguments, $0.keywords] } ?? []
         let texts = lists.map { String(decoding: $0.dropFirst().dropLast(), as: UTF8.self) }.filter { !$0.isEmpty }
-        record("working", [id, function, "job", String(texts.joined(separator: ", ").prefix(200))])
+        record("working", [id, Self.general(function), "job", String(texts.joined(separator: ", ").prefix(200))])
     }
 
     package func beginStep(_ id: String, function: String, run: String, isRepeatable: Bool) {
-        record("working", [id, function, "step", run] + (isRepeatable ? [] : ["it is unprotected"]))
+        record("working", [id, Self.general(function), "step", run] + (isRepeatable ? [] : ["it is unprotected"]))
     }
 
     /// The work is done, and its outcome is not recorded yet.
     package func end(_ id: String, function: String) {
-        let place = "the end of \(function)"
+        let place = "the end of \(Self.general(function))"
         let orders = (try? FileManager.default.contentsOfDirectory(atPath: "\(run)/orders/aims")) ?? []
         for order in orders where entries(of: "aims/\(order)").contains(place) && !entries(of: "spared").contains(id) {
             guard unlink("\(run)/orders/aims/\(order)") == 0 else { continue }
@@ -48,6 +48,16 @@ package struct ChaosProbe: Sendable {
             break
         }
         record("worked", [id])
+    }
+
+    /// A loop may name its steps `page-1`, `page-2` and so on, or by ids. They count as one function, `page-N`.
+    private static func general(_ function: String) -> String {
+        function.replacing(/[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}/, with: "N")
+            .replacing(/[0-9A-Za-z]+/) { match -> Substring in
+                let word = match.output
+                let isID = word.count >= 8 && word.allSatisfy(\.isHexDigit)
+                return isID || word.allSatisfy(\.isNumber) ? "N" : word
+            }
     }
 
     private func entries(of file: String) -> [String] {

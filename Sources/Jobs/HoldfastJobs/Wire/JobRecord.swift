@@ -40,6 +40,8 @@ public struct JobRecord: Sendable, Hashable {
     public let token: Int64
     /// How many executions ended because their lease expired.
     public let crashes: Int
+    /// Whether it fails if its worker dies, and is not repeated.
+    package let isAtMostOnce: Bool
 
     /// The progress from ``JobContext/report(progress:_:)``, 0 to 1; nil if there is none.
     public var progress: Double? { (try? meta(JobContext.progressName)) ?? nil }
@@ -105,6 +107,7 @@ extension JobRecord {
         executions = text(.executions).flatMap { Int($0) } ?? 0
         token = text(.token).flatMap { Int64($0) } ?? 0
         crashes = text(.crashes).flatMap { Int($0) } ?? 0
+        isAtMostOnce = fields[job: .atMostOnce]?.isEmpty == false
     }
 
     /// The default is 180 s, as in RQ. Zero and negative values mean no limit.

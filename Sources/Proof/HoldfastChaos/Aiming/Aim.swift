@@ -1,6 +1,6 @@
 package import HoldfastHistory
 
-/// The places that are open to a fault.
+/// The places that one kind of fault must test.
 package struct Aim: Sendable, Hashable {
     let isKill: Bool
     private let isAtEndOfJobs: Bool
@@ -22,5 +22,10 @@ package struct Aim: Sendable, Hashable {
     /// The places that no fault of this kind has tested.
     package func openPlaces(in log: WorkLog) -> Set<WorkPlace> {
         places(in: log).subtracting(log.testedPlaces(byKills: isKill))
+    }
+
+    /// Why no fault of this kind can test a place; nil if it can.
+    func obstacle(in log: WorkLog, workers: Int) -> String? {
+        isKill ? nil : workers < 2 ? "no second worker can repeat the work" : log.pauseCaveat
     }
 }

@@ -9,6 +9,7 @@ import HoldfastProcess
 /// | `spared` | the ids of the jobs and steps that take no order |
 /// | `claims/WORKER@…` | what a worker of RQ or Celery has taken |
 /// | `abandoned/WORKER@…` | the claims of a worker that was killed or paused, which the others hand on |
+/// | `census/PID` | a worker of RQ or Celery tells its ``Backlog/Answer`` here, while the file `census-wanted` exists |
 ///
 /// Zero bytes separate the entries of a list.
 package struct AimOrders: Sendable {
@@ -24,7 +25,7 @@ package struct AimOrders: Sendable {
     }
 
     package func prepare() throws {
-        for folder in ["probe", "orders/aims", "orders/claims", "orders/abandoned"] {
+        for folder in ["probe", "orders/aims", "orders/claims", "orders/abandoned", "orders/census"] {
             try FileManager.default.createDirectory(atPath: "\(run)/\(folder)", withIntermediateDirectories: true)
         }
         try Data(PackageResources.holdfast_probe_py).write(to: URL(filePath: "\(run)/probe/holdfast_probe.py"))
@@ -36,6 +37,24 @@ package struct AimOrders: Sendable {
         let claims = (try? FileManager.default.contentsOfDirectory(atPath: "\(run)/orders/claims")) ?? []
         for claim in claims where claim.hasPrefix("\(worker)@") {
             rename("\(run)/orders/claims/\(claim)", "\(run)/orders/abandoned/\(claim)")
+        }
+    }
+
+    /// Asks the workers of RQ and Celery to tell what their broker has, or lets them stop that.
+    func wantCensus(_ isWanted: Bool) {
+        if isWanted {
+            _ = write([], to: "census-wanted", draft: "census")
+        } else {
+            unlink("\(run)/orders/census-wanted")
+        }
+    }
+
+    /// The last answer of each worker process that takes part; nil for one that has given none.
+    var census: [(pid: Int32, answer: Backlog.Answer?)] {
+        let pids = (try? FileManager.default.contentsOfDirectory(atPath: "\(run)/orders/census")) ?? []
+        return pids.compactMap { Int32($0) }.map { pid in
+            let data = FileManager.default.contents(atPath: "\(run)/orders/census/\(pid)") ?? Data()
+            return (pid, try? JSONDecoder().decode(Backlog.Answer.self, from: data))
         }
     }
 

@@ -4,15 +4,16 @@ import Synchronization
 
 // How places are chosen:
 //
-// Each fault takes the place that has had the fewest turns; among those, a function's own lines come before the
-// functions that it calls, and then the seed decides. If no worker comes there within three seconds, any place that
-// has not been hit will do, and after three more any place at all. After 20 seconds the worker is hit wherever it is.
+// Each fault takes the untested place that has had the fewest turns; among those, a function's own lines come before the
+// functions that it calls, and then the seed decides. If no worker comes there within three seconds, any untested place
+// will do. After ten more any place will, because some code runs only after a fault. After 20 seconds the worker is hit
+// wherever it is.
 // A job or a step is hit by at most one aimed fault, so that chaos does not use up its retries.
 //
 // Aimed kills come one after the other, and so do aimed pauses. A pause lasts for at least `for`, and until another
-// worker has repeated the work. It waits for that for the lease and 15 seconds, or at most a minute, and again if an
-// aimed kill has fallen meanwhile. The job then gets three seconds before the rest of its worker wakes up and can
-// cancel it. A function with places between its effects is not paused at its end.
+// worker has repeated the work. It waits for that for the lease and 15 seconds, and again if an aimed kill has fallen
+// meanwhile. The job then gets three seconds before the rest of its worker wakes up and can cancel it. A function with
+// places between its effects is not paused at its end.
 
 /// Chooses the place of each aimed fault from what the workers have recorded so far, and lets a worker stop there.
 package final class Aimer: Sendable {
@@ -63,17 +64,19 @@ package final class Aimer: Sendable {
         }
     }
 
-    /// Whether a place has not been hit yet, or a replay has a hit left.
+    /// What the workers have recorded so far.
+    var log: WorkLog { update { $0.log } }
+
+    /// Whether a place has not been tested yet, or a replay has a hit left.
     package func hasOpenPlaces(_ aim: Aim) -> Bool {
         update { !aim.openPlaces(in: $0.log).isEmpty || $0.recorded.contains { $0.isKill == aim.isKill } }
     }
 
     /// Lets a process stop at the place that has had the fewest turns, or else at the next best that one comes to.
-    /// - Parameter isOpenOnly: Whether a place that was hit before is of no use.
     /// - Returns: The order and the process that has taken it; nil if none has.
-    package func stopWorker(_ aim: Aim, isOpenOnly: Bool) async -> (order: String, stop: WorkLog.Stop)? {
+    package func stopWorker(_ aim: Aim) async -> (order: String, stop: WorkLog.Stop)? {
         await waitForWork()
-        for attempt in update({ Self.attempts(aim, isOpenOnly: isOpenOnly, &$0) }) where !attempt.places.isEmpty {
+        for attempt in update({ Self.attempts(aim, &$0) }) where !attempt.places.isEmpty {
             let order = update { state in
                 state.orderCount += 1
                 return "order-\(state.orderCount)"
@@ -85,11 +88,11 @@ package final class Aimer: Sendable {
             await wait(.seconds(20)) { $0.stops[order] != nil }
             if let stop = update({ $0.log.stops[order] }) { return (order, stop) }
         }
-        if !isOpenOnly { update { $0.idleCount = $0.log.executions.count } }
+        update { $0.idleCount = $0.log.executions.count }
         return nil
     }
 
-    private static func attempts(_ aim: Aim, isOpenOnly: Bool, _ state: inout State) -> [Attempt] {
+    private static func attempts(_ aim: Aim, _ state: inout State) -> [Attempt] {
         if state.idleCount == state.log.executions.count { return [] }
         if let index = state.recorded.firstIndex(where: { $0.isKill == aim.isKill }) {
             let place = state.recorded.remove(at: index).place
@@ -99,14 +102,11 @@ package final class Aimer: Sendable {
         let open = aim.openPlaces(in: state.log)
         let turns = state.turns[aim.isKill] ?? [:]
         // The lines of the function itself come before those of the functions that it calls.
-        func rank(_ place: WorkPlace) -> (Int, Int, Int) {
-            (turns[place] ?? 0, open.contains(place) ? 0 : 1, place.depth)
-        }
-        let candidates = (isOpenOnly ? open : all).sorted { ($0.function, $0.name) < ($1.function, $1.name) }
+        func rank(_ place: WorkPlace) -> (Int, Int) { (turns[place] ?? 0, place.depth) }
+        let candidates = (open.isEmpty ? all : open).sorted { ($0.function, $0.name) < ($1.function, $1.name) }
         guard let best = candidates.shuffled(using: &state.random).min(by: { rank($0) < rank($1) }) else { return [] }
         state.turns[aim.isKill, default: [:]][best, default: 0] += 1
-        if isOpenOnly { return [([best], .seconds(3)), (Array(open), .seconds(10))] }
-        return [([best], .seconds(3)), (Array(open), .seconds(3)), (Array(all), .seconds(14))]
+        return [([best], .seconds(3)), (Array(open), .seconds(10)), (Array(all), .seconds(7))]
     }
 
     /// Keeps further aimed faults from the work of this worker. They would use up its retries, which is no mistake of
@@ -121,7 +121,7 @@ package final class Aimer: Sendable {
     /// Returns when another worker has executed the stopped work, or when that is no longer to be expected.
     package func waitForRepetition(of stop: WorkLog.Stop) async {
         let lease = update { $0.log.lease } ?? Duration.zero
-        let timeout = min(lease + .seconds(15), .seconds(60))
+        let timeout = lease + .seconds(15)
         var kills: Int
         // A kill may have taken the only worker that was free to repeat the work.
         repeat {

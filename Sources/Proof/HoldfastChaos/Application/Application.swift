@@ -14,7 +14,7 @@ package struct Application: Sendable, Hashable {
     var operations: [String] = []
     /// Judges the application's data after the workers have stopped: 0 is right, and 1 is wrong.
     var check: String
-    /// The queues whose jobs must end before the workers are stopped.
+    /// Queues whose jobs must end before the workers are stopped, besides those that the workers say they serve.
     var queues: [QueueName] = []
     /// The percentage of the runs that must complete.
     var completing: Int?
@@ -100,7 +100,6 @@ extension Application {
           load: python shop.py load      # starts runs or jobs; it is repeated until the time is over
           check: python shop.py check    # runs last, and ends with 0 if your data is right, and with 1 if not
           # completed: 90%               # the share of the runs that must complete
-          # queues: [default]            # the check waits for the jobs of these queues
 
         topology: {nodes: 3, workers: 3}
 
@@ -114,8 +113,8 @@ extension Application {
           - {fault: kill, on: store, every: 20s, for: 500ms..1s}
           # - {fault: drop-replies, on: store, every: 10s}    # the store executes requests, and their replies are lost
 
-        # Aimed faults go on for the time of 'coverage' while some place has not been hit.
-        budget: {seconds: 20, coverage: 20s, drain: 90s}
+        # After these seconds, aimed faults go on until they have tested each place.
+        budget: {seconds: 20, drain: 90s}
 
         """
 }

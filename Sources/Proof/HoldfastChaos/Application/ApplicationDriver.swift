@@ -41,6 +41,10 @@ actor ApplicationDriver: WorkloadDriver {
     private var horizon: WallTime?
     /// The runs that had not ended when all had settled. One of them may wake while the workers stop.
     private var settled: Standings?
+    /// Nil while the load goes on.
+    private var jobs: JobDrain?
+    /// The interrupted jobs whose records have been read.
+    private var examined: Set<String> = []
 
     init(
         _ application: Application, drain: Duration, seed: UInt64, ground: Ground, directory: String,
@@ -85,11 +89,16 @@ actor ApplicationDriver: WorkloadDriver {
     }
 
     func produce(until deadline: Instant) async throws {
+        if jobs.take() != nil { AimOrders(run: directory).wantCensus(false) }
+        (horizon, settled) = (nil, nil)
         while runtime.now < deadline || operation != nil || !operations.isEmpty {
             try await operate(mayWait: runtime.now < deadline)
             // A fault may make the load fail, so it is started again whatever its exit status is.
             if let line = application.load, load?.isRunning != true {
-                if let status = load?.exitStatus { loadEnds.append(status) }
+                if let status = load?.exitStatus {
+                    loadEnds.append(status)
+                    if !status.isSuccess { history.noteCrash(of: "load", status, log: log("load")) }
+                }
                 await end(load.take(), grace: .zero)
                 load = try await guardian.start(command(line, "load"))
             }
@@ -119,13 +128,11 @@ actor ApplicationDriver: WorkloadDriver {
         if horizon == nil {
             await end(load.take(), grace: .seconds(5))
             horizon = runtime.wallTime.advanced(by: drain / 2)
+            let last: WallTime = runtime.wallTime.advanced(by: drain * 0.9)
+            jobs = JobDrain(of: application.queues, horizon: last, now: runtime.now)
+            AimOrders(run: directory).wantCensus(true)
         }
-        for queue in queues where try await queue.counts().unended > 0 { return false }
-        // Without the names of queues, only the workers' records tell whether jobs are left.
-        if queues.isEmpty, let horizon, runtime.wallTime < horizon {
-            try readHistory()
-            guard work.areJobsSettled(at: runtime.now.nanoseconds) else { return false }
-        }
+        guard try await areJobsDone() else { return false }
         guard try await runs.list([.queued, .running], limit: 1).isEmpty else { return false }
         let listed: [RunInfo] = try await list(Self.open)
         let live: Standings = try await standings(of: listed)
@@ -137,8 +144,28 @@ actor ApplicationDriver: WorkloadDriver {
         return true
     }
 
+    private func areJobsDone() async throws -> Bool {
+        guard var next = jobs else { return false }
+        try readHistory()
+        let isDone = try await next.isDone(work, store: store, orders: AimOrders(run: directory), runs: runs.queue)
+        jobs = next
+        return isDone
+    }
+
+    /// A job that must not run twice is rightly left undone after a kill, and a pause need not wait for its repetition.
+    private func examineInterruptedJobs() async throws {
+        for job in work.executions where job.isJob && !job.interruptions.isEmpty && !examined.contains(job.id) {
+            if let id = try? JobID(job.id), try await Queue(runs.queue, client: store).fetch(id)?.isAtMostOnce == true {
+                history.note(.witness, HistoryFunction.atMostOnce, [.text(job.id)])
+            }
+            examined.insert(job.id)
+        }
+    }
+
     func testify() async throws {
         try readHistory()
+        try await examineInterruptedJobs()
+        if let due = jobs?.due, due > 0 { history.note(.witness, HistoryFunction.backlog, [.number(Int64(due))]) }
         let live: Standings = if let settled { settled } else { try await standings(of: try await list(Self.open)) }
         let all: [RunInfo] = try await list([])
         for run in all {
@@ -162,6 +189,7 @@ actor ApplicationDriver: WorkloadDriver {
 
     func progress() async throws -> WorkloadProgress {
         try readHistory()
+        try await examineInterruptedJobs()
         var progress: WorkloadProgress = WorkloadProgress(
             applied: try await count([.completed]), waiting: try await count(Self.open),
             failed: try await count([.failed, .stopped, .cancelled]))
@@ -178,8 +206,11 @@ actor ApplicationDriver: WorkloadDriver {
                     + "worker's command keeps PYTHONPATH: write PYTHONPATH=$PYTHONPATH:your/folder"
             }
         }
+        progress.dueJobs = jobs?.due ?? 0
+        progress.laterJobs = jobs?.later ?? 0
+        if queues.isEmpty { progress.waiting += progress.dueJobs }
         if !hasRuns, progress.applied == 0 {
-            progress.applied = grants + (queues.isEmpty ? work.executions.count(where: \.hasEnded) : 0)
+            progress.applied = grants + work.executions.count(where: \.hasEnded)
             progress.idleness = idleness
         }
         progress.asked = progress.applied + progress.waiting + progress.failed
@@ -193,9 +224,8 @@ actor ApplicationDriver: WorkloadDriver {
             let last: String = lastLines(1, of: "load")[0].text.map { ": \($0)" } ?? ""
             return "the load has failed each time\(last)"
         }
-        guard queues.isEmpty, FileManager.default.fileExists(atPath: "\(directory)/history/w1.1.jsonl") else {
-            return nil
-        }
+        let hasRecords = FileManager.default.fileExists(atPath: "\(directory)/history/w1.1.jsonl")
+        guard work.hasProbes || queues.isEmpty && hasRecords else { return nil }
         return "the application started no run and took no lock, and its workers executed no job: "
             + ApplicationCheck.serversAdvice
     }
@@ -210,14 +240,8 @@ actor ApplicationDriver: WorkloadDriver {
 
     private func log(_ name: String) -> String { "\(directory)/logs/\(name).log" }
 
-    /// Reads only the end of a log, which may be long.
     private func lastLines(_ count: Int, of name: String) -> HistoryValue {
-        guard let file = FileHandle(forReadingAtPath: log(name)) else { return [] }
-        defer { try? file.close() }
-        let (size, wanted): (UInt64, UInt64) = ((try? file.seekToEnd()) ?? 0, 1 << 20)
-        try? file.seek(toOffset: size - min(size, wanted))
-        let text: String = String(decoding: (try? file.readToEnd()) ?? Data(), as: UTF8.self)
-        return .list(text.split(whereSeparator: \.isNewline).suffix(count).map { .text(String($0.prefix(500))) })
+        HistoryValue(lastLines: count, of: log(name))
     }
 
     /// - Returns: Nil if the command had to be ended.

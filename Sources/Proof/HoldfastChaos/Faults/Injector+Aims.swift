@@ -14,11 +14,37 @@ extension Injector {
         return entry.point == Points.aimed ? Aim(isKill: isKill) : nil
     }
 
-    /// Repeats the last fault of a series at the places that it has left out.
-    func cover(after last: FaultPlan.Entry, until deadline: Instant) async {
-        guard scenario.budget.coverage > .zero, let aimer = tools.aimer, let aim = await aim(of: last) else { return }
-        while runtime.now < deadline, aimer.hasOpenPlaces(aim) {
-            guard await strike(last, aim, isExtra: true) else { return }
+    /// The aims of the faults that have happened.
+    var aims: [Aim] { state.withLock { Array($0.aims.keys) } }
+
+    /// The aims that have untested places, and for which it is worth going on.
+    var openAims: [Aim] {
+        guard let aimer = tools.aimer else { return [] }
+        let abandoned = state.withLock { $0.abandonedAims }
+        return aims.filter { aim in
+            !abandoned.contains(aim) && aimer.hasOpenPlaces(aim)
+                && aim.obstacle(in: aimer.log, workers: scenario.topology.workers) == nil
+        }
+    }
+
+    /// Repeats the aimed faults until each place is tested, or no further one is to be expected before `deadline`.
+    func cover(until deadline: Instant) async {
+        _ = await openAims.concurrentMap { await self.cover($0, until: deadline) }
+    }
+
+    private func cover(_ aim: Aim, until deadline: Instant) async {
+        guard let aimer = tools.aimer, let entry = state.withLock({ $0.aims[aim] }) else { return }
+        let patience = max(scenario.budget.coverage, .seconds(60))
+        var progress = (tested: 0, time: runtime.now, misses: 0)
+        while aimer.hasOpenPlaces(aim) {
+            // One fault can take longer than the patience, if it waits for a long lease.
+            let isInVain = progress.misses >= 3 && progress.time.duration(to: runtime.now) > patience
+            if isInVain || runtime.now >= deadline || Task.isCancelled {
+                return state.withLock { _ = $0.abandonedAims.insert(aim) }
+            }
+            if await !strike(entry, aim, isExtra: true) { try? await runtime.sleep(for: .milliseconds(200)) }
+            let tested = aimer.log.testedPlaces(byKills: aim.isKill).count
+            if tested > progress.tested { progress = (tested, runtime.now, 0) } else { progress.misses += 1 }
         }
     }
 
@@ -27,7 +53,7 @@ extension Injector {
     func strike(_ planned: FaultPlan.Entry, _ aim: Aim, isExtra: Bool = false) async -> Bool {
         guard let aimer = tools.aimer else { return false }
         for _ in 0..<10 {
-            guard let (order, stop) = await aimer.stopWorker(aim, isOpenOnly: isExtra) else { break }
+            guard let (order, stop) = await aimer.stopWorker(aim) else { break }
             guard let (victim, process) = await seize(stop) else { continue }
             defer { free([victim.name]) }
             let entry = isExtra ? extra(like: planned) : planned

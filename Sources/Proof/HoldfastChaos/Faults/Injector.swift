@@ -15,6 +15,9 @@ final class Injector: Sendable {
         var isDone: Bool = false
         /// Whether a step of maintenance has failed, after which an operator takes no further one.
         var isHalted: Bool = false
+        /// The fault that is repeated for each aim, and the aims at whose last places no fault has arrived.
+        var aims: [Aim: FaultPlan.Entry] = [:]
+        var abandonedAims: Set<Aim> = []
     }
 
     let state: Mutex<State>
@@ -60,7 +63,6 @@ final class Injector: Sendable {
     /// Runs the plan; returns when its last fault is over and healed.
     func run() async {
         let start = runtime.now
-        let end = start.advanced(by: .seconds(scenario.budget.seconds) + scenario.budget.coverage)
         let series: [FaultPlan.Series?: [FaultPlan.Entry]] = Dictionary(grouping: plan.entries, by: \.series)
         await withTaskGroup(of: Void.self) { group in
             for (kind, entries) in series where kind != nil {
@@ -69,7 +71,6 @@ final class Injector: Sendable {
                         guard (try? await self.runtime.sleep(until: start.advanced(by: entry.at))) != nil else { break }
                         await self.inject(entry)
                     }
-                    if let last = entries.last { await self.cover(after: last, until: end) }
                 }
             }
             for entry in series[nil] ?? [] {
@@ -84,6 +85,7 @@ final class Injector: Sendable {
     private func inject(_ entry: FaultPlan.Entry) async {
         var point = entry.point
         if let aim = await aim(of: entry) {
+            state.withLock { if $0.aims[aim] == nil || point == Points.aimed { $0.aims[aim] = entry } }
             if await strike(entry, aim) { return }
             if point == Points.effected { return skip(entry, "worker", "no job came to its end") }
             point = nil

@@ -12,7 +12,7 @@ enum HTMLReport {
             <header><p class="kicker">Holdfast chaos</p>
             <h1>\(escape(result.scenario)) \(badge(result.verdict))</h1>
             <p>\(escape(result.about))</p>
-            <p class="summary \(result.verdict.rawValue)">\(escape(summary(result)))</p>
+            <p class="summary \(result.verdict.rawValue)">\(escape(result.conclusion.headline(summary(result))))</p>
             \(facts(result, history, application))</header>
             \(section("Guarantees", guarantees(result)))
             \(violations(result))

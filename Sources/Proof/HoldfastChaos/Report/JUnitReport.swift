@@ -25,7 +25,9 @@ package enum JUnitReport {
         }
         return JUnitSuite(
             "\(result.scenario) seed \(result.seed)",
-            result.judgements.map { testCase($0, in: result.scenario) } + accepted + functions, notes: result.remarks,
+            result.judgements.map { testCase($0, in: result.scenario) } + accepted + functions
+                + (result.verdict == .valid ? JUnitSuite.Case.of(result.conclusion, in: result.scenario) : []),
+            notes: result.remarks,
             seconds: Double(result.seconds))
     }
 

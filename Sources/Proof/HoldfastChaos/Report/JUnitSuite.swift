@@ -1,7 +1,13 @@
+package import HoldfastHistory
+
 /// A suite of the XML that CI servers read. Each kind of report describes its results with it.
 package struct JUnitSuite {
     package enum Outcome: String {
         case passed, skipped, failure, error
+
+        package init(_ verdict: Verdict) {
+            self = verdict == .valid ? .passed : verdict == .invalid ? .failure : .error
+        }
     }
 
     package struct Case {
@@ -28,6 +34,18 @@ package struct JUnitSuite {
             self.message = message
             self.details = details
             self.seconds = seconds
+        }
+
+        /// An error if cases are untested, or a skipped test if the user accepts that. Empty after a whole test.
+        package static func of(_ conclusion: Conclusion, in group: String) -> [Case] {
+            let checklist = conclusion.checklist
+            guard let rest = checklist.rest else { return [] }
+            return [
+                Case(
+                    "the test is complete", in: group, checklist.verdict == .valid ? .skipped : .error,
+                    message: "Tested: \(checklist.share). Not tested: \(rest).",
+                    details: checklist.untested.joined(separator: "\n"))
+            ]
         }
 
         fileprivate var lines: [String] {

@@ -32,6 +32,8 @@ public struct BatterySummary: Sendable, Codable {
             + faults.filter(\.isMissing).map { $0.form.isEmpty ? $0.title : "\($0.title): \($0.form)" }
     }
 
+    package var conclusion: Conclusion { Conclusion(verdict, of: results.map(\.conclusion)) }
+
     public init(_ results: [ChaosResult], _ hunts: [MutantHunt]) {
         self.results = results
         self.hunts = hunts

@@ -14,6 +14,9 @@ public struct ChaosOptions: Sendable, Hashable {
     public var adapter: String?
     /// The directory for logs and histories, which is kept; nil for a temporary one that is removed.
     public var directory: String?
+    /// Whether a run may pass although faults have not tested each place of an application. Its aimed faults then go on
+    /// only for the budget's `coverage`.
+    public var acceptsPartial: Bool = false
     /// The program that runs the workers.
     public var program: String
     public var workerArguments = ["chaos", "worker"]

@@ -1,4 +1,5 @@
 public import HoldfastHistory
+import HoldfastTerminal
 
 /// The result of a run.
 public struct ChaosResult: Sendable, Hashable, Codable {
@@ -24,17 +25,25 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     public var directory: String?
     /// Only `holdfast verify` searches a lock.
     public var search: SearchReport?
-    /// The cases that the faults of an application's test did not reach; nil if nothing is known to be missing.
+    /// What the faults of an application's scenario cannot reach; nil if nothing is known to be missing.
     public var untested: [String]?
+    /// What the run had to test: the places of an application, or the scenes of a lock. Nil if there is nothing.
+    public var checklist: Checklist?
+    /// A sentence each about the crashes of an application's load and of its workers; nil if there was none.
+    public var crashes: [String]?
     /// What the faults did to each job function and step; nil unless this is the result of an application.
     public var coverage: [FunctionCoverage]?
 
     /// The sentences that qualify the verdict.
-    package var remarks: [String] { search?.remarks ?? (untested ?? []).map { "Not tested: \($0)." } }
+    package var remarks: [String] {
+        search?.remarks ?? (crashes ?? []) + (untested ?? []).map { "Not tested: \($0)." }
+    }
+
+    package var conclusion: Conclusion { Conclusion(verdict, checklist) }
 
     init(
         _ scenario: Scenario, _ options: ChaosOptions, _ history: History, faults: [FaultTally], isDrained: Bool,
-        progress: WorkloadProgress, workersStarted: Int, workersStuck: [String] = []
+        progress: WorkloadProgress, workersStarted: Int, workersStuck: [String] = [], aims: [Aim] = []
     ) {
         self.scenario = scenario.name
         about = scenario.about
@@ -54,33 +63,20 @@ public struct ChaosResult: Sendable, Hashable, Codable {
             Self.judge(history, scenario, isDrained: isDrained, faults)
             + [Self.judgeWork(history, isDrained: isDrained, progress, stuck: workersStuck), Self.judgeFaults(faults)]
         verdict = judgements.map(\.verdict).combined
-        if scenario.application != nil { addCoverage(WorkLog(history), of: scenario) }
+        guard scenario.application != nil else { return }
+        let places = ApplicationCoverage(WorkLog(history), of: scenario, aims: aims, laterJobs: progress.laterJobs)
+        coverage = places.functions
+        untested = places.limits.isEmpty ? nil : places.limits
+        let failures = ApplicationCheck.crashes(in: history)
+        crashes = failures.isEmpty ? nil : failures
+        if let list = places.checklist(acceptsPartial: options.acceptsPartial) { require(list, as: Self.placesTested) }
     }
 
-    private mutating func addCoverage(_ log: WorkLog, of scenario: Scenario) {
-        let functions = log.coverage
-        coverage = functions
-        var gaps = functions.compactMap(\.gap)
-        func addGap(_ fault: String, at places: [String]) {
-            guard let first = places.first else { return }
-            let rest = places.count > 1 ? " and \(places.count - 1) more of its function's places" : ""
-            gaps.append("a \(fault) at \(first)\(rest). Aimed \(fault)s go on for the budget's 'coverage'")
-        }
-        for row in functions {
-            if row.killed > 0 { addGap("kill", at: row.placesNotKilled) }
-            if row.killed + row.paused > 0 { addGap("pause", at: row.placesNotPaused ?? []) }
-        }
-        if !log.hasProbes, scenario.faults.contains(where: { $0.kind == .kill && $0.target == .worker }) {
-            gaps.append(
-                "whether the kills have interrupted any work. Chaos sees that in Holdfast's workers, and in those of "
-                    + "RQ and Celery if their command keeps PYTHONPATH")
-        }
-        if !log.hasLocks, scenario.faults.contains(where: { $0.kind == .pause }) {
-            gaps.append(
-                "a lease of another lock library that is longer than the pauses. Chaos sees only Holdfast's locks; "
-                    + "'holdfast verify race' lets other ones expire")
-        }
-        untested = gaps.isEmpty ? nil : gaps
+    /// Lets the verdict depend on a list of cases, which gets a row among the judgements.
+    mutating func require(_ checklist: Checklist, as name: String) {
+        self.checklist = checklist
+        judgements.append(checklist.judgement(name))
+        verdict = Conclusion(judgements.map(\.verdict).combined, checklist).verdict
     }
 
     /// Judges a history alone, such as one that somebody else recorded. What its run planned, and whether all its work
@@ -110,7 +106,7 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     public func judgedAgain(_ history: History, _ scenario: Scenario) -> ChaosResult {
         var result = self
         let judged = Self.judge(history, scenario, isDrained: isDrained, faults)
-        result.judgements = judged + [Self.workIsDone, Self.faultsHappened].compactMap(judgement)
+        result.judgements = judged + [Self.workIsDone, Self.faultsHappened, Self.placesTested].compactMap(judgement)
         let counts = Occurrence.allCases.map { ($0.rawValue, $0.count(in: history)) }
         result.occurrences = Dictionary(uniqueKeysWithValues: counts)
         result.verdict = result.judgements.map(\.verdict).combined
@@ -137,6 +133,7 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     public func judgement(_ guarantee: String) -> Judgement? { judgements.first { $0.guarantee == guarantee } }
 
     private static let workIsDone: String = "all work is done in time"
+    private static let placesTested: String = "each place was tested"
 
     /// All work that was asked for must end, also after faults, and so must who does it.
     private static func judgeWork(_ history: History, isDrained: Bool, _ progress: WorkloadProgress, stuck: [String])
@@ -149,9 +146,14 @@ public struct ChaosResult: Sendable, Hashable, Codable {
             .init("asked", progress.asked), .init("done", progress.applied), .init("waiting", progress.waiting),
             .init("given up", progress.failed), .init("missing", missing), .init("workers that hung", stuck.count),
         ]
-        if !isDrained || missing > 0 || !stuck.isEmpty { judgement.verdict = .invalid }
-        if !isDrained, let obstacle = progress.obstacle {
-            judgement.accuse(Violation(obstacle, totals: [], in: history))
+        if !isDrained, progress.dueJobs > 0 {
+            // The jobs may be right, and only slow.
+            judgement.doubt(
+                progress.obstacle
+                    ?? "the broker still has \(progress.dueJobs.counted("job")), queued, running or waiting for a "
+                    + "retry: raise the budget's 'drain', or lower the load. RQ's retries need --with-scheduler")
+        } else if !isDrained || missing > 0 || !stuck.isEmpty {
+            judgement.verdict = .invalid
         }
         // A run in which nothing was done shows nothing.
         if progress.applied == 0, let idleness = progress.idleness {

@@ -30,6 +30,8 @@ public struct ChaosSnapshot: Sendable, Hashable {
     public var holders: [Holder] = []
     public var faults: [FaultTally] = []
     public var latestFault = ""
+    /// How many kills and pauses at the places of an application are still to be tested.
+    var openPlaces: Int = 0
 
     public init() {}
 }

@@ -7,6 +7,8 @@ import Synchronization
 
 /// A scenario on a running cluster.
 final class ChaosStage: Sendable {
+    private static let longestCover: Duration = .seconds(3600)
+
     let driver: any WorkloadDriver
     let tools: FaultTools
     private let scenario: Scenario
@@ -18,6 +20,7 @@ final class ChaosStage: Sendable {
     private let runtime: any Runtime
     private let watch: @Sendable (ChaosSnapshot) -> Void
     private let phase = Mutex(ChaosSnapshot.Phase.starting)
+    private let isCovering = Mutex(false)
 
     init(
         scenario: Scenario, options: ChaosOptions, directory: String, ground: Ground, tools: FaultTools,
@@ -40,7 +43,8 @@ final class ChaosStage: Sendable {
         try await driver.prepare()
         let fleet = Fleet(
             size: scenario.topology.workers, runtime: runtime, mayEnd: mayEnd,
-            afterEnd: { [tools] in tools.aimer?.orders.abandonClaims(of: $0) }, command: workerCommand)
+            afterEnd: { [tools] in tools.aimer?.orders.abandonClaims(of: $0) },
+            afterCrash: { self.history.noteCrash(of: $0, $1, log: self.logPath($0)) }, command: workerCommand)
         let injector = Injector(
             FaultPlan(scenario, seed: options.seed), of: scenario, seed: options.seed, fleet: fleet, ground: ground,
             tools: tools, strangers: strangers, orders: ChaosOrders(directory: "\(directory)/orders"), history: history,
@@ -70,7 +74,8 @@ final class ChaosStage: Sendable {
         let history = try History(try reader.next())
         let result = ChaosResult(
             scenario, options, history, faults: injector.tallies, isDrained: end.isDrained,
-            progress: try await driver.progress(), workersStarted: fleet.started, workersStuck: end.stuck)
+            progress: try await driver.progress(), workersStarted: fleet.started, workersStuck: end.stuck,
+            aims: injector.aims)
         return ChaosRun.Outcome(result: result, history: history)
     }
 
@@ -92,17 +97,39 @@ final class ChaosStage: Sendable {
             try await driver.produce(until: runtime.now.advanced(by: .milliseconds(500)))
         }
         await faults
-        phase.withLock { $0 = .draining }
-        if scenario.guarantees.contains(.liveness) || scenario.workload.kind == .leader { try await recover() }
-        let isDrained = try await drain()
+        let bound = runtime.now.advanced(by: options.acceptsPartial ? scenario.budget.coverage : Self.longestCover)
+        var isDrained: Bool
+        // The last jobs may show a place that none has come to before.
+        repeat {
+            let began = runtime.now
+            if !injector.openAims.isEmpty { try await cover(with: injector, until: bound) }
+            // The further faults have held the workers up, so they get as much time more for their backlog.
+            let patience = scenario.budget.drain + began.duration(to: runtime.now)
+            phase.withLock { $0 = .draining }
+            if scenario.guarantees.contains(.liveness) || scenario.workload.kind == .leader { try await recover() }
+            isDrained = try await drain(within: patience)
+        } while isDrained && !injector.openAims.isEmpty
         return End(isDrained: isDrained, stuck: await fleet.stop(grace: .seconds(12)))
+    }
+
+    /// Keeps the load going while further faults test the places that the plan has left out.
+    private func cover(with injector: Injector, until deadline: Instant) async throws {
+        phase.withLock { $0 = .running }
+        isCovering.withLock { $0 = true }
+        async let faults: Void = {
+            await injector.cover(until: deadline)
+            isCovering.withLock { $0 = false }
+        }()
+        while isCovering.withLock({ $0 }) {
+            try await driver.produce(until: runtime.now.advanced(by: .milliseconds(200)))
+        }
+        await faults
     }
 
     /// On a busy machine the first faults would be over before any worker runs. A worker creates its history when it
     /// is ready. Workers without Holdfast have none, and are ready when they have connected to the store.
     private func waitForStart(of fleet: Fleet) async throws {
-        let deadline: Instant = runtime.now.advanced(
-            by: options.adapter == nil ? .seconds(20) : AdapterProcess.startDeadline)
+        let deadline: Instant = runtime.now.advanced(by: .seconds(scenario.application == nil ? 120 : 20))
         while runtime.now < deadline {
             let started: Int = fleet.members.count { hasStarted($0.name) }
             // A user's worker with a mistake in its settings ends a moment after it has connected.
@@ -133,8 +160,8 @@ final class ChaosStage: Sendable {
         }
     }
 
-    private func drain() async throws -> Bool {
-        let deadline = runtime.now.advanced(by: scenario.budget.drain)
+    private func drain(within patience: Duration) async throws -> Bool {
+        let deadline = runtime.now.advanced(by: patience)
         while runtime.now < deadline {
             if try await runtime.untilAnswered(driver.isDone) { return true }
             try await runtime.sleep(for: .milliseconds(50))
@@ -157,6 +184,9 @@ final class ChaosStage: Sendable {
             snapshot.holders = try holders.current()
             snapshot.faults = injector.tallies
             snapshot.latestFault = injector.latest
+            if let log = tools.aimer?.log {
+                snapshot.openPlaces = injector.aims.flatMap { $0.openPlaces(in: log) }.count
+            }
             watch(snapshot)
             do { try await runtime.sleep(for: .milliseconds(200)) } catch { return }
         }

@@ -28,6 +28,7 @@ final class Fleet: Sendable {
     private let guardian: GroupGuard = GroupGuard()
     private let mayEnd: @Sendable () -> Bool
     private let afterEnd: @Sendable (_ name: String) -> Void
+    private let afterCrash: @Sendable (_ name: String, ExitStatus) -> Void
     private let size: Int
     private let runtime: any Runtime
     private let command: @Sendable (_ name: String, _ number: Int, _ place: Int) -> Command
@@ -35,14 +36,17 @@ final class Fleet: Sendable {
     /// - Parameters:
     ///   - mayEnd: Whether a worker that has ended by itself is replaced, as a supervisor would do.
     ///   - afterEnd: Told of each worker that has ended, for whatever reason, when its processes are gone.
+    ///   - afterCrash: Told of each worker that has failed by itself, and is replaced.
     ///   - command: What to run as the worker of a name and a number, both different for each, at a place.
     init(
         size: Int, runtime: any Runtime, mayEnd: @escaping @Sendable () -> Bool = { false },
         afterEnd: @escaping @Sendable (_ name: String) -> Void = { _ in },
+        afterCrash: @escaping @Sendable (_ name: String, ExitStatus) -> Void = { _, _ in },
         command: @escaping @Sendable (_ name: String, _ number: Int, _ place: Int) -> Command
     ) {
         self.mayEnd = mayEnd
         self.afterEnd = afterEnd
+        self.afterCrash = afterCrash
         self.size = size
         self.runtime = runtime
         self.command = command
@@ -93,6 +97,7 @@ final class Fleet: Sendable {
             // A worker that ends by itself, or crashes, again and again, would only be hidden by replacing it.
             if status != .signalled(Signal.kill.rawValue), !state.withLock({ $0.restarted.contains(name) }) {
                 guard mayEnd() else { throw ChaosError("the worker \(name) ended by itself (\(status))") }
+                if !status.isSuccess { afterCrash(name, status) }
                 try? await runtime.sleep(for: .milliseconds(200))
             }
         }

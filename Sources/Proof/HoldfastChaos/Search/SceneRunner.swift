@@ -9,13 +9,14 @@ final class SceneRunner: Sendable {
         var locks: Int = 0
     }
 
-    /// Scenes mostly wait for leases. But each has three processes, and their start takes processor time.
-    private static let widths: ClosedRange<Int> = 3...12
+    /// Scenes mostly wait for leases. But each has three processes, and these need processor time.
+    private static let widths: ClosedRange<Int> = 3...min(12, 4 * ProcessInfo.processInfo.activeProcessorCount)
     private static let scenesPerCast: Int = 5
     private static let mostMisses: Int = 4
     /// A library may choose a majority by the name of the lock, so almost half of all names avoid a given node.
     private static let mostOtherNames: Int = 16
-    private static let mostRelaxations: Int = 3
+    /// How often a scene that shows nothing is repeated with more time: beside others, and then alone.
+    private static let mostRelaxations: (beside: Int, alone: Int) = (2, 6)
 
     private let servers: SearchServers
     private let prefix: String
@@ -71,7 +72,7 @@ final class SceneRunner: Sendable {
             var outcomes: [(Int, ScenePlay.Outcome)] = []
             while case let place = next.value.add(1, ordering: .relaxed).oldValue, place < all.count {
                 guard place < scenes.count || progress.hasTime,
-                    let outcome = try await decide(all[place], setting, cast)
+                    let outcome = try await decide(all[place], setting, cast, relaxations: Self.mostRelaxations.beside)
                 else { break }
                 if place >= scenes.count, outcome.doubt != nil { continue }
                 outcomes.append((place, outcome))
@@ -80,7 +81,24 @@ final class SceneRunner: Sendable {
             }
             return outcomes
         }
-        return outcomes.joined().sorted { $0.0 < $1.0 }.map(\.1)
+        return try await repeatUndecided(outcomes.joined().sorted { $0.0 < $1.0 }.map(\.1), setting)
+    }
+
+    /// The scenes themselves keep a machine busy, so those that have shown nothing get it for themselves. If one still
+    /// shows nothing, there is no verdict anyway.
+    private func repeatUndecided(
+        _ outcomes: [ScenePlay.Outcome], _ setting: ScenePlay.Setting
+    ) async throws -> [ScenePlay.Outcome] {
+        var outcomes: [ScenePlay.Outcome] = outcomes
+        for place in outcomes.indices where outcomes[place].doubt != nil {
+            guard let cast = state.withLock({ $0.casts.first }),
+                let outcome = try await decide(
+                    outcomes[place].scene, setting, cast, relaxations: Self.mostRelaxations.alone)
+            else { break }
+            outcomes[place] = outcome
+            if outcome.doubt != nil { break }
+        }
+        return outcomes
     }
 
     private final class Counter: Sendable {
@@ -99,7 +117,9 @@ final class SceneRunner: Sendable {
 
     /// Something that fails to happen counts only if it fails again, with longer leases and waits.
     /// - Returns: Nil if the search is over.
-    private func decide(_ scene: Scene, _ setting: ScenePlay.Setting, _ cast: Cast) async throws -> ScenePlay.Outcome? {
+    private func decide(_ scene: Scene, _ setting: ScenePlay.Setting, _ cast: Cast, relaxations most: Int) async throws
+        -> ScenePlay.Outcome?
+    {
         var setting: ScenePlay.Setting = setting
         var misses: Int = 0
         var otherNames: Int = 0
@@ -122,7 +142,7 @@ final class SceneRunner: Sendable {
                 }
                 continue
             case .inconclusive:
-                if relaxations >= Self.mostRelaxations { return outcome }
+                if relaxations >= most { return outcome }
             case .breach(let breach):
                 let name: FindingName = FindingName(breach.rule, in: scene.situation)
                 if isSuspected || !breach.rule.isLiveness { progress.confirm(name) }

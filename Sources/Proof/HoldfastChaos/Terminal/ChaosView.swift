@@ -41,6 +41,11 @@ package final class ChaosView: Sendable {
         if snapshot.phase == .searching { return "\(head): \(snapshot.applied)/\(snapshot.asked) scenes" }
         let (injected, planned): (Int, Int) = snapshot.faults.reduce((0, 0)) { ($0.0 + $1.injected, $0.1 + $1.planned) }
         return "\(head): \(snapshot.applied)/\(snapshot.asked) done, \(injected)/\(planned) faults"
+            + Self.places(snapshot)
+    }
+
+    private static func places(_ snapshot: ChaosSnapshot) -> String {
+        snapshot.openPlaces == 0 ? "" : ", \(snapshot.openPlaces.counted("place")) to test"
     }
 
     private static func faults(_ snapshot: ChaosSnapshot) -> String {
@@ -59,7 +64,8 @@ package final class ChaosView: Sendable {
         }
         var lines = [
             Style.bold("\(snapshot.phase.rawValue) \(snapshot.elapsed.components.seconds)/\(seconds) s", palette),
-            "  done        \(snapshot.applied) of \(snapshot.asked) asked, \(snapshot.waiting) waiting",
+            "  done        \(snapshot.applied) of \(snapshot.asked) asked, \(snapshot.waiting) waiting"
+                + Self.places(snapshot),
             "  nodes       \(nodes.joined(separator: "  "))",
             "  workers     \(snapshot.workers.joined(separator: "  "))",
             "  faults      \(Self.faults(snapshot))  \(Style.yellow(snapshot.latestFault, palette))",

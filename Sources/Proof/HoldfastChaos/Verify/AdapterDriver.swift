@@ -28,12 +28,8 @@ actor AdapterDriver: WorkloadDriver {
     }
 
     func prepare() async throws {
-        var process = try await AdapterProcess.start(adapter, log: log, runtime: runtime)
-        do { _ = try await process.open(nodes: nodes, store: store) } catch {
-            await process.stop()
-            throw error
-        }
-        self.process = process
+        process = try await AdapterProcess.opened(adapter, nodes: nodes, store: store, log: log, runtime: runtime)
+            .process
     }
 
     /// The clients ask by themselves.

@@ -7,12 +7,14 @@ package struct AdapterProcess {
     /// No answer, or none that can be understood: the stream cannot be used any more.
     struct Broken: Error, CustomStringConvertible {
         let description: String
+        var isTimeout: Bool = false
     }
 
     /// How long one that was told to end, by the end of its input, may take.
     private static let grace: Duration = .seconds(2)
     /// Python's libraries take their time to be loaded on a busy machine.
     package static let startDeadline: Duration = .seconds(30)
+    static let startLimits: [Duration] = [startDeadline, startDeadline, startDeadline * 2]
 
     let process: ChildProcess
     /// Ends also what a shell started in the adapter's group, and what is stopped: even when this process is killed.
@@ -36,6 +38,25 @@ package struct AdapterProcess {
         command.error = .file(log)
         let guardian: GroupGuard = GroupGuard()
         return try AdapterProcess(try await guardian.start(command), guardian, runtime)
+    }
+
+    /// Starts an adapter and tells it where the servers are. A start that is too slow says nothing about the lock, so
+    /// it is repeated.
+    /// - Parameter limits: The time for each start.
+    static func opened(
+        _ line: String, nodes: [String], store: String, log: String, within limits: [Duration] = startLimits,
+        runtime: any Runtime
+    ) async throws -> (process: AdapterProcess, answer: AdapterReply.Answer) {
+        var process = try await start(line, log: log, runtime: runtime)
+        do {
+            let answer = try await process.open(nodes: nodes, store: store, within: limits[0])
+            return (process, answer)
+        } catch {
+            await process.stop()
+            guard limits.count > 1, (error as? Broken)?.isTimeout == true else { throw error }
+            return try await opened(
+                line, nodes: nodes, store: store, log: log, within: Array(limits.dropFirst()), runtime: runtime)
+        }
     }
 
     private init(_ process: ChildProcess, _ guardian: GroupGuard, _ runtime: any Runtime) throws {
@@ -101,7 +122,8 @@ package struct AdapterProcess {
         guard let line else {
             if runtime.now >= deadline {
                 throw Broken(
-                    description: "the adapter did not answer \(request.op.rawValue) within \(limit), and was killed")
+                    description: "the adapter did not answer \(request.op.rawValue) within \(limit), and was killed",
+                    isTimeout: true)
             }
             // What ends closes its output first.
             for _ in 0..<100 where process.isRunning { try? await runtime.sleep(for: .milliseconds(10)) }

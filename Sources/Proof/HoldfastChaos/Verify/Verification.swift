@@ -21,6 +21,8 @@ public struct Verification: Sendable {
         package var areNodesWhole: Bool = true
         /// The findings that do not fail the test.
         package var accepted: [FindingName] = []
+        /// Whether the test may pass although some scenes were not decided.
+        public var acceptsPartial: Bool = false
         /// The URL of the store for the counters; nil to start one for the run.
         public var store: String?
         public var clients = 4
@@ -113,7 +115,8 @@ public struct Verification: Sendable {
         var outcome: ChaosRun.Outcome = try await ChaosRun(scenario, chaos, runtime: runtime, watch: watch).run()
         outcome.result.judgements.insert(contentsOf: record.judgements, at: 0)
         outcome.result.search = record.report
-        outcome.result.verdict = outcome.result.judgements.map(\.verdict).combined
+        outcome.result.require(
+            record.checklist(acceptsPartial: options.acceptsPartial), as: "search: each scene was decided")
         return outcome
     }
 
@@ -159,16 +162,20 @@ public struct Verification: Sendable {
 
     /// Starts the adapter once, without any faults.
     private func library(on servers: inout SearchServers) async throws -> LockLibrary {
-        var process = try await AdapterProcess.start(servers.adapter, log: servers.log, runtime: runtime)
+        var opened: AdapterProcess?
         do {
-            let answer = try await process.open(nodes: servers.nodes.map(\.url), store: servers.store)
+            let (started, answer) = try await AdapterProcess.opened(
+                servers.adapter, nodes: servers.nodes.map(\.url), store: servers.store, log: servers.log,
+                runtime: runtime)
+            opened = started
+            var process = started
             try LockLibrary(answer).checkLeases()
             try await Self.tryLock(with: &process)
             servers.hasStrays = process.process.hasStrays
             await process.stop()
             return LockLibrary(answer)
         } catch {
-            await process.stop()
+            await opened?.stop()
             throw ChaosError("\(error)").quoting(log: servers.log)
         }
     }

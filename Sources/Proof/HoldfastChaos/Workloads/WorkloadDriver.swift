@@ -38,6 +38,9 @@ struct WorkloadProgress: Sendable, Hashable {
     var idleness: String? = "nothing was done"
     /// What the user should know if the work does not end in time.
     var obstacle: String?
+    /// The jobs of an application that had to end and have not, and those that are scheduled for after the run.
+    var dueJobs = 0
+    var laterJobs = 0
 }
 
 extension QueueCounts {

@@ -4,6 +4,8 @@ import HoldfastRuntime
 /// The runs of a test: every fault at every boundary, or a seeded sample of the boundaries.
 struct CrashPlan: Sendable {
     let injections: [Injection]
+    /// The runs that are wanted, but for which the number of runs has no room.
+    let leftOut: [Injection]
     /// A sentence about the runs that are not made.
     let omission: String?
 
@@ -26,6 +28,7 @@ struct CrashPlan: Sendable {
         let omitted: [Boundary] = Self.omitted(of: boundaries, wanted, options)
         let dropped: Set<Boundary?> = Set(omitted)
         injections = wanted.filter { !dropped.contains($0.boundary) }
+        leftOut = wanted.filter { dropped.contains($0.boundary) }
         let share: String = "\(all.count - injections.count) of \(all.count) runs were left out"
         if !omitted.isEmpty {
             omission = "\(share): \(Self.names(omitted)). Raise --runs, or sample others with another --seed."

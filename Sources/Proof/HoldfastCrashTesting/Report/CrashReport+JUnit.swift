@@ -13,7 +13,11 @@ extension CrashReport {
                 message: run.finding ?? "", details: lines.compactMap(\.self).joined(separator: "\n"),
                 seconds: run.seconds)
         }
-        return JUnitSuite.document([JUnitSuite("\(file) seed \(seed)", cases, notes: notes, seconds: seconds)])
+        return JUnitSuite.document([
+            JUnitSuite(
+                "\(file) seed \(seed)", cases + JUnitSuite.Case.of(conclusion, in: file), notes: notes, seconds: seconds
+            )
+        ])
     }
 }
 

@@ -19,7 +19,7 @@ extension CrashReport {
             <style>\(HTMLStyle.sheet)\(Self.style)</style></head><body><main>
             <header><p class="kicker">Holdfast \(isRace ? "race" : "crash") test</p>
             <h1>\(escape(file)) <span class="badge \(verdict.rawValue)">\(word)</span></h1>
-            <p class="summary \(verdict.rawValue)">\(summary)</p>
+            <p class="summary \(verdict.rawValue)">\(escape(summary))</p>
             <dl class="facts">\(facts.map { "<div><dt>\($0.0)</dt><dd>\($0.1)</dd></div>" }.joined())</dl></header>
             \(section("Tasks", list((tasks ?? [:]).sorted(by: <).map { "<b>\($0.key)</b>: \(escape($0.value))" })))
             \(section("Runs", (isRace ? raceTable : table + otherTable) + legend))

@@ -11,9 +11,11 @@ package struct CrashReport: Sendable, Encodable {
     package var tasks: [String: String]?
     /// The first one has no fault. In a race, the first two are the serial orders.
     package var runs: [RunResult] = [] {
-        didSet { verdict = runs.map(\.outcome.verdict).combined }
+        didSet { verdict = Conclusion(runs.map(\.outcome.verdict).combined, checklist).verdict }
     }
     package private(set) var verdict: Verdict = .unknown
+    /// The runs with faults; nil for a race. It is set before these are made.
+    var checklist: Checklist?
     /// What was left out, and what else limits the verdict.
     package var notes: [String] = []
     package var seconds: Double = 0
@@ -41,7 +43,11 @@ package struct CrashReport: Sendable, Encodable {
         isRace && outcome == .right ? "the result is that of a serial order" : outcome.meaning
     }
 
-    package var summary: String {
+    package var conclusion: Conclusion { Conclusion(verdict, checklist) }
+
+    package var summary: String { conclusion.headline(sentence) }
+
+    private var sentence: String {
         let count: Int = runs.count { $0.outcome.verdict == verdict }
         switch verdict {
         case .valid where isRace: return "All \(count) runs ended as if the tasks had run one after the other."
@@ -50,6 +56,7 @@ package struct CrashReport: Sendable, Encodable {
         case .invalid where runs.count == 1: return "The program goes wrong without any fault."
         case .invalid: return "\(count) of \(runs.count) runs went wrong."
         case .unknown where runs.count == 1: return "Undecided: no fault was tried."
+        case .unknown where count == 0: return "Undecided: --runs has left faults out."
         case .unknown: return "Undecided: \(count) of \(runs.count) runs have no verdict."
         }
     }

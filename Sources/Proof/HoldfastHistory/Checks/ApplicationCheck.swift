@@ -47,6 +47,8 @@ package enum ApplicationCheck {
         let words: String = lines.last.map { ": \($0)" } ?? ""
         switch check.value[1].number {
         case 0: break
+        case 1 where !history.witnessed(HistoryFunction.backlog).isEmpty:
+            judgement.doubt("the check has failed, but jobs had not ended, which may be why\(words)")
         case 1:
             var violation: Violation = Violation("the check has failed\(words)", totals: [check], in: history)
             violation.operations = Array(lines.dropLast())

@@ -8,11 +8,14 @@ extension ApplicationCheck {
         guard log.hasProbes, !kills.isEmpty else { return nil }
         var judgement = Judgement(repetition)
         let killed = log.executions.filter(\.wasKilled)
-        let unrepeated = killed.filter { log.repetitions(of: $0).isEmpty }
+        let unrepeated = killed.filter(log.isLeftUndone)
         judgement.count("killed", killed.count)
         judgement.count("repeated", killed.count - unrepeated.count)
-        for job in unrepeated where job.isJob {
-            guard let caveat = job.caveat else { continue }
+        for job in unrepeated where job.isJob && !job.isAtMostOnce {
+            guard let caveat = job.caveat else {
+                judgement.doubt("\(job.title) was killed, and had not begun again when the workers were stopped")
+                continue
+            }
             var violation = Violation("a job of \(job.function) was lost with its worker. \(caveat)", of: job)
             violation.story = log.story(of: job.id)
             judgement.accuse(violation)
@@ -25,5 +28,18 @@ extension ApplicationCheck {
                     + "whole run, and leave out the kill's 'points', so that it is aimed")
         }
         return judgement
+    }
+
+    /// A sentence for the load and one for the workers, if they have failed by themselves.
+    package static func crashes(in history: History) -> [String] {
+        let all = history.witnessed(HistoryFunction.crashed)
+        return [all.filter { $0.value[0] == "load" }, all.filter { $0.value[0] != "load" }].compactMap { crashes in
+            guard let first = crashes.first?.value else { return nil }
+            let who = first[0] == "load" ? "The load" : "The worker \(first[0].text ?? "")"
+            let more = crashes.count > 1 ? ", the first of \(crashes.count) crashes" : ""
+            let lines = (first[2].list ?? []).compactMap(\.text).joined(separator: " | ")
+            return "\(who) has crashed (\(first[1].text ?? ""))\(more)."
+                + (lines.isEmpty ? "" : " It wrote last: \(lines)")
+        }
     }
 }

@@ -14,7 +14,7 @@ public struct FunctionCoverage: Sendable, Hashable, Codable {
     public var placesNotKilled: [String]
     /// The places at which no execution was paused until its repetition began. Nil if no pause was aimed.
     public var placesNotPaused: [String]?
-    /// Whether this is a step that must not be repeated.
+    /// Whether this is a step or a job that must not be repeated.
     public var isUnprotected: Bool
 
     package static let heads: [String] = ["function", "executions", "killed", "paused", "repeated", "places killed"]
@@ -35,6 +35,7 @@ public struct FunctionCoverage: Sendable, Hashable, Codable {
 extension WorkLog {
     /// By the name of the function.
     package var coverage: [FunctionCoverage] {
+        let places = places
         let killedPlaces = testedPlaces(byKills: true)
         let unpaused = hits.allSatisfy(\.isKill) ? nil : placesForPauses.subtracting(testedPlaces(byKills: false))
         return Dictionary(grouping: executions, by: \.function).sorted { $0.key < $1.key }.map { function, own in
@@ -45,7 +46,7 @@ extension WorkLog {
                 repeated: own.count { !$0.interruptions.isEmpty && !repetitions(of: $0).isEmpty }, places: known.count,
                 placesNotKilled: known.subtracting(killedPlaces).map(\.name).sorted(),
                 placesNotPaused: unpaused?.filter { $0.function == function }.map(\.name).sorted(),
-                isUnprotected: own.allSatisfy { !$0.isJob && $0.caveat != nil })
+                isUnprotected: own.allSatisfy { !$0.isJob && $0.caveat != nil } || own.contains(where: \.isAtMostOnce))
         }
     }
 }

@@ -16,17 +16,24 @@ package struct WorkExecution: Sendable, Hashable {
     /// The arguments of a job, or the run of a step.
     let arguments: String
     /// Why it will not be repeated if its worker dies; nil if it should be.
-    package let caveat: String?
+    package private(set) var caveat: String?
     package let worker: String
     package let from: Int64
     /// When it ended or was killed; nil if neither is recorded.
     package internal(set) var to: Int64?
     package internal(set) var interruptions: [Interruption] = []
+    /// Whether it fails rather than runs twice, as the job of an unprotected tool does.
+    package private(set) var isAtMostOnce: Bool = false
 
     package var wasKilled: Bool { interruptions.contains(where: \.isKill) }
 
     /// Whether the function has returned or thrown.
     package var hasEnded: Bool { to != nil && !wasKilled }
+
+    mutating func forbidRepetition() {
+        isAtMostOnce = true
+        caveat = "it must not run twice"
+    }
 
     var title: String {
         isJob ? "the job \(id), \(function)(\(arguments))" : "the step \(function) of the run \(arguments)"

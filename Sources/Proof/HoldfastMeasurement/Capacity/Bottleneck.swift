@@ -4,6 +4,11 @@ import HoldfastTerminal
 /// What has limited a load, and the measurements that show it.
 package struct Bottleneck: Sendable, Encodable {
     package enum Kind: String, Sendable, Encodable {
+        case errors = "the errors of the work"
+        case deadWorker = "the death of a worker"
+        case slowWork = "the slowest operations"
+        case followUps = "the jobs that the work enqueues"
+        case quota = "a container's CPU quota"
         case contendedLock = "a contended lock"
         case slots = "the workers' slots"
         case serverCPU = "a server's CPU"
@@ -19,6 +24,8 @@ package struct Bottleneck: Sendable, Encodable {
         /// The time of one operation, from when it is due to its end, and the part of that at work.
         package var whole: Duration
         package var working: Duration
+        /// The part of the whole in which only the jobs ran that the operation had enqueued.
+        package var followUps: Duration = .zero
         /// A round trip to the store, or to a majority of the lock nodes.
         package var roundTrip: Duration = .zero
         /// The time that a write takes longer than a `PING`, on servers that sync each write.
@@ -36,6 +43,9 @@ package struct Bottleneck: Sendable, Encodable {
     /// From this share of a full machine on, the load generator takes much from what it measures.
     private static let intrusive: Double = 0.2
 
+    /// A quota is the limit if it has stopped the container in this share of its periods.
+    private static let throttling: Double = 0.25
+
     package let kind: Kind
     package let evidence: String
 
@@ -48,8 +58,10 @@ package struct Bottleneck: Sendable, Encodable {
         let best = stages.filter { $0.verdict == .held }.map(\.rate).max() ?? 0
         let above = broken.filter { $0.rate >= min(best, highest.rate) }
         let causes = above.compactMap { saturation(in: $0, traits, idle) }
-        // Other programs may fill the CPUs at any rate, and full slots show only well above the knee.
-        if causes.first?.kind == .machine, let slots = causes.first(where: { $0.kind == .slots }) { return slots }
+        // Other programs may fill the CPUs at any rate, and some causes show only well above the knee.
+        let isBusy = causes.first?.kind == .machine || causes.first?.kind == .generator
+        let telling: [Kind] = [.errors, .deadWorker, .quota] + (causes.first?.kind == .machine ? [.slots] : [])
+        if isBusy, let cause = causes.first(where: { telling.contains($0.kind) }) { return cause }
         return causes.first
             ?? waits(in: highest, traits, idle)
             ?? Bottleneck(kind: .unknown, evidence: doubt(about: highest, idle))
@@ -62,6 +74,23 @@ package struct Bottleneck: Sendable, Encodable {
         }
         let use = stage.use
         let work = stage.working.percentile(50) ?? .zero
+        if let worker = use.deadWorkers.first {
+            let others = use.deadWorkers.count > 1 ? " and \(use.deadWorkers.count - 1) more" : ""
+            return found(.deadWorker, "the worker \(worker)\(others) had ended since the search began")
+        }
+        if stage.verdict == .errors {
+            return found(.errors, "\(stage.errors) of \(stage.due) failed, the first with: \(stage.firstError ?? "")")
+        }
+        if stage.retried * 100 > stage.due {
+            return found(.errors, "\(stage.retried) of \(stage.due) had to be tried again")
+        }
+        if stage.hasFollowUpBacklog {
+            return found(.followUps, "they went on long after the last \(traits.kind.rawValue)")
+        }
+        if stage.verdict == .slow, stage.isWorkSlow, work <= idle.working * 1.5, use.throttled < throttling {
+            let longest = stage.working.percentile(100) ?? .zero
+            return found(.slowWork, "most took \(work.shown), but some up to \(longest.shown), without their wait")
+        }
         if traits.isContended, stage.verdict == .backlog, stage.meanAtWork >= 0.5 {
             return found(.contendedLock, "the lock was held for \(percent(stage.meanAtWork)) of the time")
         }
@@ -71,6 +100,10 @@ package struct Bottleneck: Sendable, Encodable {
                 use.machine >= saturated ? ". This machine's CPUs were full too, so more slots may not help" : ""
             return slowServers(traits, idle)
                 ?? found(.slots, "\(slots.counted("slot")) stayed busy with work of \(work.shown) each" + advice)
+        }
+        if use.throttled >= throttling {
+            return found(
+                .quota, "the kernel stopped this container in \(percent(use.throttled)) of the quota's periods")
         }
         if let server = use.busiestServer, use.server >= saturated {
             return found(.serverCPU, "the main thread of \(name(server)) was busy for \(percent(use.server))")
@@ -90,7 +123,6 @@ package struct Bottleneck: Sendable, Encodable {
 
     /// Finds what the operations have waited for while no CPU was full.
     private static func waits(in stage: CapacityStage, _ traits: LoadTraits, _ idle: Idle) -> Bottleneck? {
-        if stage.verdict == .errors { return nil }
         if traits.isContended, stage.verdict == .backlog {
             return Bottleneck(kind: .contendedLock, evidence: "Its wait queue grew while no CPU was full.")
         }
@@ -117,7 +149,6 @@ package struct Bottleneck: Sendable, Encodable {
 
     private static func doubt(about stage: CapacityStage, _ idle: Idle) -> String {
         let rate = "At \(BenchText.amount(stage.rate)) a second"
-        if stage.verdict == .errors { return "\(rate), \(stage.errors) of \(stage.due) operations failed." }
         if let work = stage.working.percentile(50), work > idle.working * 1.5, work > .milliseconds(1) {
             return "\(rate), the work took \(work.shown), and \(idle.working.shown) without a load. It waits for "
                 + "something that the benchmark cannot see, such as a lock, a database or the workers' CPUs."

@@ -1,15 +1,20 @@
 import Foundation
+import HoldfastHistory
 import HoldfastRedis
 import HoldfastRuntime
 
 /// The course of a search for the capacity: single operations first, then a stage for each rate of a
 /// ``CapacitySearch``.
 package struct CapacityBenchmark: Sendable {
+    /// So many stages may try to confirm one rate.
+    private static let mostConfirmations: Int = 12
+
     private let servers: BenchServers
     private let limit: Duration?
     private let ceiling: Double
     private let span: Duration
     private let thresholds: [Threshold]
+    private let acceptsPartial: Bool
     private let machine: MachineFacts
     private let view: BenchView
     private let runtime: any Runtime = LiveRuntime()
@@ -17,15 +22,17 @@ package struct CapacityBenchmark: Sendable {
     /// - Parameters:
     ///   - limit: The highest p99 that holds; nil chooses one that fits the work.
     ///   - span: The length of a stage, unless the work is slow. A confirmation takes three times as long.
+    ///   - acceptsPartial: Whether one such stage confirms a rate, however few operations it has.
     package init(
         on servers: BenchServers, limit: Duration?, ceiling: Double, span: Duration, thresholds: [Threshold],
-        machine: MachineFacts, showsProgress: Bool
+        acceptsPartial: Bool, machine: MachineFacts, showsProgress: Bool
     ) {
         self.servers = servers
         self.limit = limit
         self.ceiling = ceiling
         self.span = span
         self.thresholds = thresholds
+        self.acceptsPartial = acceptsPartial
         self.machine = machine
         view = BenchView(isShown: showsProgress)
     }
@@ -66,6 +73,7 @@ package struct CapacityBenchmark: Sendable {
         _ report: inout CapacityReport
     ) async throws {
         let traits = runner.load.traits
+        let workers = try await runner.shared?.workers() ?? [:]
         var idle = try await view.showing("single \(traits.kind.rawValue)") { try await measureAlone(&runner) }
         await measureServers(live, &idle)
         let usual = traits.kind == .locks ? idle.whole - idle.working : idle.whole
@@ -75,21 +83,49 @@ package struct CapacityBenchmark: Sendable {
         let meters = live.flatMap { server in server.client.partitions.map { (role: server.state.role, client: $0) } }
         var search = CapacitySearch(from: min(100, 0.5 / max(1e-6, idle.whole.seconds)), ceiling: ceiling)
         while let (rate, phase) = search.next {
-            let length = max(span, idle.whole * 5, .seconds(3 / rate)) * (phase == .confirming ? 3 : 1)
+            let evidence = RateEvidence(for: rate, in: report.stages)
+            var length = max(span, idle.whole * 5, .seconds(3 / rate))
+            if phase == .confirming {
+                // Longer stages show a slow backlog, and shorter ones end sooner if the rate does not hold.
+                let grown = length * 3 * pow(1.5, Double(evidence.confirmations.count))
+                length = max(length * 3, min(grown, .seconds(Double(evidence.needed - evidence.samples + 1) / rate)))
+            }
             let title = "\(BenchText.amount(rate)) \(traits.kind.rawValue) a second for \(length.shown) (\(phase))"
-            let (operations, use) = try await view.showing(title, isNoted: true) {
+            var (operations, use) = try await view.showing(title, isNoted: true) {
                 try await runner.run(rate: rate, for: length, patience: max(patience, length * 5)) {
                     try await ResourceUse.during(meters, runtime, $0)
                 }
             }
             try Task.checkCancellation()
+            use.deadWorkers = try await runner.shared?.dead(among: workers) ?? []
             let stage = CapacityStage(
-                rate: rate, phase: phase, operations, use: use, kind: traits.kind, limit: limit, usual: usual)
+                rate: rate, phase: phase, operations, use: use, kind: traits.kind, limit: limit, usual: usual,
+                followUps: (runner.followUps, idle.followUps))
             report.stages.append(stage)
             view.note("\(title): \(stage.verdict.rawValue), p99 \(stage.latency.percentile(99)?.shown ?? "unknown")")
-            search.record(held: stage.verdict == .held)
+            if phase == .confirming {
+                weigh(rate, &search, &report)
+            } else {
+                search.record(held: stage.verdict == .held)
+            }
+            if report.checklist != nil { break }
         }
-        report.capacity = search.capacity
+    }
+
+    /// Judges a rate after a stage that has tried to confirm it. The report gets a checklist when the search ends so.
+    private func weigh(_ rate: Double, _ search: inout CapacitySearch, _ report: inout CapacityReport) {
+        let evidence = RateEvidence(for: rate, in: report.stages)
+        if evidence.finding == .broken {
+            return report.stages.last?.isWorkSlow == true ? search.recordSlowWork() : search.record(held: false)
+        }
+        // Further stages could not save a threshold that asks for a higher rate.
+        let load = BenchPage.Load(name: "", perSecond: rate, latencies: Latencies())
+        let isMissed = thresholds.contains { $0.judgesRate && !$0.judge(load).passed }
+        let isEnough = isMissed || acceptsPartial && evidence.misses * 100 <= evidence.samples
+        guard evidence.finding == .holds || isEnough || evidence.confirmations.count >= Self.mostConfirmations else {
+            return
+        }
+        report.settle(on: rate, evidence, acceptsPartial: acceptsPartial)
     }
 
     private var patience: Duration { max(.seconds(60), (limit ?? .zero) * 10) }
@@ -101,8 +137,11 @@ package struct CapacityBenchmark: Sendable {
             let one = try await runner.run(rate: 1, for: .seconds(1), patience: patience) { try await $0() }.operations[
                 0]
             switch one.outcome {
-            case .done(let began, let ended):
-                times.append(Bottleneck.Idle(whole: one.due.duration(to: ended), working: began.duration(to: ended)))
+            case .done(let began, let ended, _):
+                var time = Bottleneck.Idle(
+                    whole: one.due.duration(to: ended) + runner.followUps, working: began.duration(to: ended))
+                time.followUps = runner.followUps
+                times.append(time)
             case .failed(let reason): throw CapacityError(description: "the work fails without any load: \(reason)")
             case nil: preconditionFailure("a stage returns when all its operations have ended")
             }

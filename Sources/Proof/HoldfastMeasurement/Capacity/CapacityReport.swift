@@ -1,3 +1,4 @@
+package import HoldfastHistory
 import HoldfastRuntime
 package import HoldfastTerminal
 
@@ -11,7 +12,10 @@ package struct CapacityReport: BenchResult {
     var limit: Duration?
     var idle: Bottleneck.Idle?
     var stages: [CapacityStage] = []
-    var capacity: Double?
+    /// The rate on which the search has settled, and what speaks for it.
+    private var settled: (rate: Double, evidence: RateEvidence)?
+    /// The operations that the p99 of that rate needs.
+    package private(set) var checklist: Checklist?
     package var isInterrupted: Bool = false
     package private(set) var thresholds: [Threshold.Result] = []
     private var bottleneck: Bottleneck?
@@ -22,6 +26,18 @@ package struct CapacityReport: BenchResult {
         self.ceiling = ceiling
         self.servers = servers
         self.machine = machine
+    }
+
+    /// Nil unless a rate is confirmed, also in part if the user accepts that.
+    var capacity: Double? { checklist?.verdict == .valid ? settled?.rate : nil }
+
+    mutating func settle(on rate: Double, _ evidence: RateEvidence, acceptsPartial: Bool) {
+        settled = (rate, evidence)
+        // Too many misses are no partial success.
+        var list = Checklist(acceptsPartial: acceptsPartial && evidence.misses * 100 <= evidence.samples)
+        let missing = max(0, evidence.needed - evidence.samples)
+        list.add(tested: evidence.samples, missing: missing, as: "\(missing) more \(unit), which a p99 needs")
+        checklist = list
     }
 
     /// - Parameter leftovers: A sentence about the work that stays in the store.
@@ -35,10 +51,10 @@ package struct CapacityReport: BenchResult {
         notes += leftovers.map { ["\($0)."] } ?? []
         guard !isInterrupted, let idle else { return }
         bottleneck = capacity == ceiling ? nil : Bottleneck.of(stages, traits, idle: idle)
-        var load = BenchPage.Load(name: "at the capacity", perSecond: capacity ?? 0, latencies: Latencies())
-        load.latencies = confirmed?.latency ?? Latencies()
-        load.errors = (confirmed ?? stages.last)?.errors ?? 0
-        load.attempts = (confirmed ?? stages.last)?.due ?? 0
+        var load = BenchPage.Load(name: "at the capacity", perSecond: settled?.rate ?? 0, latencies: times(\.latency))
+        let judged = confirmations.isEmpty ? Array(stages.suffix(1)) : confirmations
+        load.errors = judged.map(\.errors).reduce(0, +)
+        load.attempts = judged.map(\.due).reduce(0, +)
         load.outage = outage
         self.thresholds = thresholds.map { $0.judge(load) }
     }
@@ -46,11 +62,18 @@ package struct CapacityReport: BenchResult {
     package var title: String { "Capacity for \(unit)" }
     var unit: String { traits.kind.rawValue }
     var confirmed: CapacityStage? { capacity == nil ? nil : stages.last }
+    private var confirmations: [CapacityStage] { settled?.evidence.confirmations ?? [] }
+
+    /// The times of all stages that have confirmed the rate.
+    func times(_ part: (CapacityStage) -> Latencies) -> Latencies {
+        confirmations.reduce(into: Latencies()) { $0.add(part($1)) }
+    }
+
     var isLowerBound: Bool { capacity == ceiling || capacity != nil && bottleneck?.kind == .generator }
     private var outage: Duration { stages.map(\.outage).max() ?? .zero }
 
     package var headline: [String] {
-        var lines = [result]
+        var lines = [conclusion.headline(result)]
         if let stalled = stages.first(where: { $0.outage == outage }), outage >= OutageLog.stall {
             lines.append(
                 "The load stalled: nothing ended for \(outage.shown), at \(BenchText.amount(stalled.rate)) a second.")
@@ -72,18 +95,22 @@ package struct CapacityReport: BenchResult {
 
     private var result: String {
         guard !isInterrupted, let limit else { return "The search was interrupted, so no rate is confirmed." }
-        guard let capacity, let p99 = confirmed?.latency.percentile(99) else {
+        if let settled, capacity == nil {
+            return "Up to \(BenchText.amount(settled.rate)) \(unit) a second may hold, but that rate is not confirmed."
+        }
+        guard let capacity, let p99 = times(\.latency).percentile(99) else {
             return "No rate was confirmed with a p99 of at most \(limit.shown)."
         }
+        let count = BenchText.amount(Double(times(\.latency).count))
         let down = servers.count { $0.isDown || $0.answers == false }
         return "\(isLowerBound ? "At least " : "")\(BenchText.amount(capacity)) \(unit) a second hold"
             + (down > 0 ? " with \(down.counted("lock node")) down" : "")
-            + ": the p99 is \(p99.shown), and its limit \(limit.shown)."
+            + ": the p99 of \(count) \(unit) is \(p99.shown), and its limit \(limit.shown)."
     }
 
     package var checks: [BenchCheck] {
         let found = BenchCheck(
-            "a rate holds", capacity == nil ? .failed : .passed,
+            "a rate holds", settled == nil ? .invalid : .valid,
             complaint: "no rate was confirmed: look at the bottleneck, or raise --p99")
         return [found] + thresholds.map(BenchCheck.init)
     }
@@ -98,7 +125,8 @@ package struct CapacityReport: BenchResult {
                 time(99, stage.latency), time(100, stage.latency),
                 stage.use.busiestServer == nil ? "-" : Bottleneck.percent(stage.use.server),
                 Bottleneck.percent(stage.use.machine),
-                stage.phase == .confirming && stage.verdict == .held ? "confirmed" : stage.verdict.rawValue,
+                stage.phase == .confirming && stage.verdict == .held && stage.rate == capacity
+                    ? "confirmed" : stage.verdict.rawValue,
             ]
         }
         return (heads, rows)
@@ -106,9 +134,9 @@ package struct CapacityReport: BenchResult {
 
     /// The parts of an operation's time at the capacity.
     var spans: [(name: String, latencies: Latencies)] {
-        guard let confirmed else { return [] }
-        let parts = [(traits.waiting, confirmed.waiting), (traits.working, confirmed.working)]
-        guard traits.kind == .locks else { return parts + [("in all", confirmed.latency)] }
+        guard capacity != nil else { return [] }
+        let parts = [(traits.waiting, times(\.waiting)), (traits.working, times(\.working))]
+        guard traits.kind == .locks else { return parts + [("in all", times(\.latency))] }
         return idle?.working == .zero ? [parts[0]] : parts
     }
 
@@ -121,7 +149,7 @@ package struct CapacityReport: BenchResult {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case headline, subject, load, bottleneck, stages, servers, machine, thresholds, interrupted
+        case headline, verdict, samples, subject, load, bottleneck, stages, servers, machine, thresholds, interrupted
         case capacity = "capacity_per_s"
         case isLowerBound = "lower_bound"
         case limit = "p99_limit_us"
@@ -131,6 +159,8 @@ package struct CapacityReport: BenchResult {
     package func encode(to encoder: any Encoder) throws {
         var fields = encoder.container(keyedBy: CodingKeys.self)
         try fields.encode(headline, forKey: .headline)
+        try fields.encode(conclusion.verdict, forKey: .verdict)
+        try fields.encodeIfPresent(settled?.evidence.samples, forKey: .samples)
         try fields.encode(traits.kind, forKey: .subject)
         try fields.encode(traits.description, forKey: .load)
         try fields.encode(capacity, forKey: .capacity)

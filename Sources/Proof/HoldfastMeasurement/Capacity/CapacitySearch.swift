@@ -1,7 +1,7 @@
 import Glibc
 
 /// Chooses the rates of a search for the capacity. It doubles the rate until a stage breaks, bisects, and confirms the
-/// highest good rate in a longer stage.
+/// highest good rate in longer stages.
 package struct CapacitySearch: Sendable {
     package enum Phase: String, Sendable, Encodable {
         case raising, narrowing, confirming
@@ -16,13 +16,12 @@ package struct CapacitySearch: Sendable {
 
     /// The next stage; nil at the end.
     package private(set) var next: (rate: Double, phase: Phase)?
-    /// The confirmed rate.
-    package private(set) var capacity: Double?
 
     private let ceiling: Double
     private var good: Double?
     private var bad: Double?
     private var isRepeating: Bool = false
+    private var hasMetSlowWork: Bool = false
     private var retreatsLeft: ArraySlice<Double> = Self.retreats[...]
     private var descentsLeft: Int = Self.descents
 
@@ -36,7 +35,6 @@ package struct CapacitySearch: Sendable {
     package mutating func record(held: Bool) {
         guard let (rate, phase) = next else { preconditionFailure("a search that has ended has no stage") }
         if phase == .confirming {
-            capacity = held ? rate : nil
             next = held ? nil : retreatsLeft.popFirst().map { (Self.rounded(rate * $0), .confirming) }
             return
         }
@@ -55,6 +53,13 @@ package struct CapacitySearch: Sendable {
         }
         let middle = Self.rounded((good * bad).squareRoot())
         next = bad > good * Self.precision && good < middle && middle < bad ? (middle, .narrowing) : (good, .confirming)
+    }
+
+    /// Takes a confirmation that broke because the work itself took longer than the limit. If half of the load does not
+    /// mend that, the load is not the cause.
+    package mutating func recordSlowWork() {
+        next = hasMetSlowWork ? nil : next.map { (Self.rounded($0.rate / 2), .confirming) }
+        hasMetSlowWork = true
     }
 
     /// Rounds down in steps of at most 5%, so that rates read well: 79, 158, 310.

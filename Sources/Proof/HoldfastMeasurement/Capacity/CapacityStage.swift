@@ -25,6 +25,12 @@ package struct CapacityStage: Sendable {
     package let use: ResourceUse
     package let due: Int
     package private(set) var errors: Int = 0
+    /// The operations that have succeeded only at a later attempt.
+    package private(set) var retried: Int = 0
+    /// The operations that have failed or were late.
+    package private(set) var misses: Int = 0
+    /// Whether most of these have taken longer than the limit even without their wait.
+    package private(set) var isWorkSlow: Bool = false
     package private(set) var firstError: String?
     package private(set) var verdict: Verdict = .held
     package private(set) var perSecond: Double = 0
@@ -39,14 +45,21 @@ package struct CapacityStage: Sendable {
     package private(set) var meanAtWork: Double = 0
     /// Whether most of the last operations had to wait before they could be submitted at all.
     package private(set) var isSubmittedLate: Bool = false
+    /// Whether the jobs that the operations have enqueued have piled up.
+    package private(set) var hasFollowUpBacklog: Bool = false
+
+    var hasTooManyMisses: Bool { misses * 100 > due }
 
     /// - Parameters:
     ///   - operations: In the order in which they were due.
     ///   - limit: The highest p99 that holds. A failed operation counts as slower than that.
     ///   - usual: The latency without a load. A wait of that length is no outage.
+    ///   - followUps: How long the jobs that the operations have enqueued went on after the last operation, in this stage
+    ///     and without a load. No record links them to their operation, so that time is added to each.
     package init(
         rate: Double, phase: CapacitySearch.Phase, _ operations: [TimedOperation], use: ResourceUse,
-        kind: LoadTraits.Kind, limit: Duration, usual: Duration
+        kind: LoadTraits.Kind, limit: Duration, usual: Duration,
+        followUps: (now: Duration, alone: Duration) = (.zero, .zero)
     ) {
         self.rate = rate
         self.phase = phase
@@ -55,16 +68,19 @@ package struct CapacityStage: Sendable {
         var works: [Work] = []
         var outages = OutageLog()
         var late = 0
+        var slow = 0
         for operation in operations {
             switch operation.outcome {
-            case .done(let began, let ended):
-                let end = kind == .locks ? began : ended
+            case .done(let began, let ended, let wasRetried):
+                if wasRetried { retried += 1 }
+                let end = kind == .locks ? began : ended.advanced(by: followUps.now)
                 works.append(Work(due: operation.due, submitted: operation.submitted, began: began, ended: ended))
                 latency.record(operation.due.duration(to: end))
                 waiting.record(operation.due.duration(to: began))
                 working.record(began.duration(to: ended))
                 outages.record(from: min(end, operation.due.advanced(by: usual)), to: end)
                 if operation.due.duration(to: end) > limit { late += 1 }
+                if began.duration(to: end) - followUps.now > limit { slow += 1 }
             case .failed(let reason):
                 errors += 1
                 firstError = firstError ?? reason
@@ -73,9 +89,13 @@ package struct CapacityStage: Sendable {
             }
         }
         outage = outages.longest
-        let grows = Self.backlogGrows(works, usual: usual)
-        verdict = errors * 100 > due ? .errors : grows ? .backlog : (late + errors) * 100 > due ? .slow : .held
-        measureWork(works, usual: usual)
+        misses = late + errors
+        isWorkSlow = slow * 2 > misses
+        let noise = max(followUps.alone, .milliseconds(20), .seconds(Self.tolerance * Double(due) / rate))
+        hasFollowUpBacklog = followUps.now > followUps.alone + noise
+        let grows = hasFollowUpBacklog || Self.backlogGrows(works, usual: usual)
+        verdict = errors * 100 > due ? .errors : grows ? .backlog : hasTooManyMisses ? .slow : .held
+        measureWork(works, usual: usual - followUps.now)
     }
 
     /// Compares the median waits of the first and the last third, so that a few slow operations decide nothing.
@@ -114,7 +134,7 @@ package struct CapacityStage: Sendable {
 
 extension CapacityStage: Encodable {
     private enum CodingKeys: String, CodingKey {
-        case rate, phase, verdict, due, errors
+        case rate, phase, verdict, due, errors, misses
         case perSecond = "per_s"
         case firstError = "first_error"
         case latency = "latency_us"
@@ -131,6 +151,7 @@ extension CapacityStage: Encodable {
         try fields.encode(verdict, forKey: .verdict)
         try fields.encode(due, forKey: .due)
         try fields.encode(errors, forKey: .errors)
+        try fields.encode(misses, forKey: .misses)
         try fields.encode(perSecond, forKey: .perSecond)
         try fields.encodeIfPresent(firstError, forKey: .firstError)
         try fields.encodeIfPresent(BenchSpans(latency), forKey: .latency)

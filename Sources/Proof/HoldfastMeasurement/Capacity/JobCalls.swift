@@ -9,6 +9,7 @@ package struct JobCalls: QueuedLoad {
 
     package private(set) var traits: LoadTraits
     package let idPrefix: String
+    package private(set) var shared: SharedStore?
     private let queue: Queue
     private let payloads: [JobPayload]
 
@@ -24,6 +25,7 @@ package struct JobCalls: QueuedLoad {
     package init(_ function: String, _ calls: CallList, in queue: Queue) async throws {
         self.init(try calls.payloads(of: function), in: queue, "\(function) on the queue \(queue.name)")
         traits.calls = payloads.count
+        shared = SharedStore(queue.client, keys: queue.keys, followsJobs: true)
         guard try await queue.hasWorkers() else {
             throw CapacityError(description: "no worker serves the queue \(queue.name): start one, or give --queue")
         }
@@ -67,10 +69,12 @@ package struct JobCalls: QueuedLoad {
         guard job.status == .finished else {
             return .failed(reason: try await queue.result(of: job.id)?.reason ?? "it is \(job.status.rawValue)")
         }
-        guard let enqueued = job.enqueuedAt, let started = job.startedAt, let ended = job.endedAt else {
+        // A retry enqueues the job again.
+        guard let enqueued = job.createdAt, let started = job.startedAt, let ended = job.endedAt else {
             return .failed(reason: "its worker has recorded no times")
         }
-        return OperationOutcome(accepted: accepted, at: enqueued, began: started, ended: ended)
+        return OperationOutcome(
+            accepted: accepted, at: enqueued, began: started, ended: ended, wasRetried: job.enqueuedAt != enqueued)
     }
 
     package func remove(_ number: Int) async throws -> Bool {
@@ -85,11 +89,11 @@ package struct JobCalls: QueuedLoad {
 
 extension OperationOutcome {
     /// Moves times of the store's clock to ours. They come out late by the way of one reply, so they never flatter.
-    init(accepted: Instant, at origin: WallTime, began: WallTime, ended: WallTime) {
+    init(accepted: Instant, at origin: WallTime, began: WallTime, ended: WallTime, wasRetried: Bool = false) {
         func ours(_ time: WallTime) -> Instant {
             accepted.advanced(by: .microseconds(max(0, time.microseconds - origin.microseconds)))
         }
-        self = .done(began: ours(began), ended: ours(max(began, ended)))
+        self = .done(began: ours(began), ended: ours(max(began, ended)), wasRetried: wasRetried)
     }
 }
 

@@ -13,6 +13,8 @@ package protocol OpenLoad: Sendable {
 package protocol QueuedLoad: OpenLoad {
     /// The id of an operation in the store. All ids of a search begin alike.
     var idPrefix: String { get }
+    /// The store of the user's own workers; nil for built-in work.
+    var shared: SharedStore? { get }
 
     /// - Parameter accepted: When the store's answer to `begin` arrived. Times in the store count from then, so the
     ///   store's clock need not agree with ours.
@@ -26,7 +28,8 @@ package protocol QueuedLoad: OpenLoad {
 
 package enum OperationOutcome: Sendable {
     /// The work took place between these times. For a lock, that is the time for which it was held.
-    case done(began: Instant, ended: Instant)
+    /// After a retry, they are those of the last attempt.
+    case done(began: Instant, ended: Instant, wasRetried: Bool = false)
     case failed(reason: String)
 }
 

@@ -13,9 +13,13 @@ package struct ResourceUse: Sendable, Encodable {
     package var generatorThread: Double = 0
     /// All processes of this machine, as a share of all CPUs.
     package var machine: Double = 0
+    /// The periods of this container's CPU quota in which it was used up.
+    package var throttled: Double = 0
+    /// The user's workers that have ended since the search began.
+    package var deadWorkers: [String] = []
 
     private enum CodingKeys: String, CodingKey {
-        case server, generator, machine
+        case server, generator, machine, throttled
         case busiestServer = "busiest_server"
         case generatorThread = "generator_thread"
     }
@@ -32,6 +36,7 @@ package struct ResourceUse: Sendable, Encodable {
         let start = runtime.now
         let before = await serverTimes()
         let times = CPUTimes()
+        let quota = CPUQuota()
         let own = ProcessTime.used
         try await body()
         let after = await serverTimes()
@@ -43,6 +48,7 @@ package struct ResourceUse: Sendable, Encodable {
             .thousandths
         use.generatorThread = shares.busiestThread.thousandths
         use.machine = shares.machine.thousandths
+        use.throttled = CPUQuota().throttledShare(since: quota).thousandths
         for index in servers.indices {
             guard let before = before[index], let after = after[index] else { continue }
             let share = ((after - before) / elapsed).thousandths

@@ -10,6 +10,7 @@ import HoldfastWorkflows
 package struct RunCalls: QueuedLoad {
     package private(set) var traits: LoadTraits
     package let idPrefix: String
+    package private(set) var shared: SharedStore?
     private let runs: AgentRuns
     private let workflow: String
     private let inputs: [String]
@@ -28,6 +29,7 @@ package struct RunCalls: QueuedLoad {
     package init(_ workflow: String, _ calls: CallList, on runs: AgentRuns) throws {
         self.init(workflow, inputs: try calls.inputs(), on: runs, "the workflow \(workflow)")
         traits.calls = inputs.count
+        shared = SharedStore(runs.client, keys: runs.keys, followsJobs: false)
     }
 
     /// Calls `body` with runs whose steps do nothing, and with a worker for them in this process.

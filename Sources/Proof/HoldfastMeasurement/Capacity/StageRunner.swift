@@ -10,13 +10,20 @@ struct StageRunner {
     let runtime: any Runtime
     /// The number of operations of all stages so far.
     private(set) var offered: Int = 0
+    /// Whether each operation has been seen to enqueue further jobs. The first stage in which none appears ends that.
+    private var handsOn: Bool
+    /// How long those went on after the last operation of the last stage.
+    private(set) var followUps: Duration = .zero
     /// The operations that are still in the store.
     private var leftovers: [Int] = []
 
     init(_ load: any OpenLoad, runtime: any Runtime) {
         self.load = load
         self.runtime = runtime
+        handsOn = (load as? any QueuedLoad)?.shared?.followsJobs ?? false
     }
+
+    var shared: SharedStore? { (load as? any QueuedLoad)?.shared }
 
     /// A sentence about the operations that stay in the store; nil if there are none.
     var note: String? {
@@ -36,12 +43,17 @@ struct StageRunner {
         let result: Result<([TimedOperation], Use), any Error>
         do {
             let deadline = runtime.now.advanced(by: span + patience)
+            let before = handsOn ? try await shared?.jobs() : nil
+            var idleSince: Instant?
             let use = try await metering { [self] in
                 try await offer(Pacing(rate: rate, callers: 1, from: runtime.now, for: span), for: span, log)
                 // Reading all of them now would slow those that are still at work.
                 try await collect(Array(log.pending.suffix(1)), until: deadline, log)
+                if let before { idleSince = try await waitForFollowUps(since: before, own: log.count, until: deadline) }
             }
             try await collect(log.pending, until: deadline, log)
+            handsOn = idleSince != nil
+            followUps = max(.zero, idleSince.flatMap { log.end?.duration(to: $0) } ?? .zero)
             result = .success((log.operations, use))
         } catch { result = .failure(error) }
         let numbers = offered..<offered + log.operations.count
@@ -50,6 +62,23 @@ struct StageRunner {
             leftovers += try await runtime.shielded { [runtime] in await Self.remove(numbers, of: queued, runtime) }
         }
         return try result.get()
+    }
+
+    /// Waits until the workers have no more jobs than before the stage.
+    /// - Parameter own: The number of the stage's operations.
+    /// - Returns: When they came to that, or the deadline; nil if no other job has appeared.
+    private func waitForFollowUps(since before: SharedStore.Jobs, own: Int, until deadline: Instant) async throws
+        -> Instant?
+    {
+        var hasSeenOthers = false
+        while let jobs = try await shared?.jobs() {
+            let isIdle = jobs.open <= before.open
+            // Ended jobs may expire or leave no record, so those that are open count too.
+            hasSeenOthers = hasSeenOthers || !isIdle || jobs.ended > before.ended + own
+            if isIdle || runtime.now >= deadline { break }
+            try await runtime.sleep(for: .milliseconds(10))
+        }
+        return hasSeenOthers ? runtime.now : nil
     }
 
     /// A load that has fallen behind by its whole span begins no further operations, and these count as failed.
@@ -126,6 +155,13 @@ struct StageRunner {
         init(callers: Int) { free = Mutex((0..<callers).reversed()) }
 
         var operations: [TimedOperation] { entries.withLock { $0 } }
+        var count: Int { entries.withLock { $0.count } }
+        /// When the last one has ended.
+        var end: Instant? {
+            operations.compactMap { operation -> Instant? in
+                if case .done(_, let ended, _)? = operation.outcome { ended } else { nil }
+            }.max()
+        }
         var pending: [Int] { entries.withLock { all in all.indices.filter { all[$0].outcome == nil } } }
 
         func takeCaller() async throws -> Int {

@@ -24,7 +24,7 @@ struct CPUTimes: Sendable {
         cpus = lines.count - 1
     }
 
-    private static func text(of path: String) -> String {
+    static func text(of path: String) -> String {
         guard let file = FileHandle(forReadingAtPath: path) else { return "" }
         defer { try? file.close() }
         return String(decoding: (try? file.read(upToCount: 1 << 16)) ?? Data(), as: UTF8.self)

@@ -12,7 +12,8 @@ extension CapacityReport {
         ]
         let tiles: [(name: String, value: String)] = [
             ("\(unit) per second", capacity.map { (isLowerBound ? "≥ " : "") + BenchText.amount($0) } ?? "–"),
-            ("p99", confirmed.map { Page.time(99, of: $0.latency) } ?? "–"), ("limit of the p99", limit?.shown ?? "–"),
+            ("p99", capacity == nil ? "–" : Page.time(99, of: times(\.latency))),
+            ("limit of the p99", limit?.shown ?? "–"),
         ]
         return Page.document(self, tiles: Page.tiles(tiles), sections: sections, command: command)
     }

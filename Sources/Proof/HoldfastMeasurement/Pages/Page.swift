@@ -1,4 +1,5 @@
 import HoldfastChaos
+import HoldfastHistory
 import HoldfastProcess
 import HoldfastRuntime
 
@@ -17,8 +18,7 @@ enum Page {
             ]
         let shown = all.filter { !$1.isEmpty }.map { "<section><h2>\($0)</h2>\($1)</section>" }
         let warning = machine.isOptimised ? "" : "<p class=\"summary unknown\">\(BuildMode.unoptimisedNote)</p>"
-        let verdicts = result.checks.map(\.verdict)
-        let style = verdicts.contains(.failed) ? "invalid" : verdicts.contains(.undecided) ? "unknown" : "valid"
+        let style = result.conclusion.verdict.rawValue
         let headline = result.headline.enumerated().map {
             "<p\($0 == 0 ? " class=\"summary \(style)\"" : "")>\(escape($1))</p>"
         }

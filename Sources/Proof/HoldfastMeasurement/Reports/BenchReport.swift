@@ -1,3 +1,4 @@
+import HoldfastHistory
 package import HoldfastTerminal
 
 /// All results of a benchmark. In JSON, the figures of a single load stand at the top, and those of several in `runs`.
@@ -71,12 +72,12 @@ package struct BenchReport<Run: BenchRun>: BenchResult {
     package var checks: [BenchCheck] {
         let complaint = overlap.map { $0.prefix(1).lowercased() + $0.dropFirst() }
         let measured = BenchCheck(
-            "the loads are measured", complaint == nil ? .passed : .failed, complaint: complaint ?? "")
+            "the loads are measured", complaint == nil ? .valid : .invalid, complaint: complaint ?? "")
         // A fault is expected to cost operations, so there only thresholds judge.
         let rates: [BenchCheck] = loads.map(\.whole).compactMap { load in
             guard demandsRate, load.fault == nil, let demand = load.demand else { return nil }
             return BenchCheck(
-                "\(load.title): the rate is reached", demand.isMissed ? .failed : .passed,
+                "\(load.title): the rate is reached", demand.isMissed ? .invalid : .valid,
                 complaint: "the load reached only \(demand.percent) of its rate (\(load.title)); "
                     + "'holdfast bench capacity' finds the rate that holds")
         }

@@ -1,4 +1,5 @@
 import HoldfastChaos
+package import HoldfastHistory
 import HoldfastProcess
 package import HoldfastTerminal
 
@@ -9,6 +10,8 @@ package protocol BenchResult: Encodable {
     /// The sentences that every form shows first.
     var headline: [String] { get }
     var checks: [BenchCheck] { get }
+    /// What the benchmark had to measure, if that can be more than it has.
+    var checklist: Checklist? { get }
     /// Whether a signal has ended the benchmark early.
     var isInterrupted: Bool { get }
     var servers: [ServerState] { get }
@@ -23,8 +26,12 @@ package protocol BenchResult: Encodable {
 }
 
 extension BenchResult {
+    package var checklist: Checklist? { nil }
+
+    package var conclusion: Conclusion { Conclusion(checks.map(\.verdict).combined, checklist) }
+
     package var junit: String {
-        let cases = checks.map { $0.testCase(in: title) }
+        let cases = checks.map { $0.testCase(in: title) } + JUnitSuite.Case.of(conclusion, in: title)
         return JUnitSuite.document([JUnitSuite(title, cases, notes: headline + servers.map(\.sentence))])
     }
 

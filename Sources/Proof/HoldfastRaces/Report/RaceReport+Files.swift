@@ -12,8 +12,8 @@ extension RaceReport {
     /// The report in the XML that CI servers read.
     public var junit: String {
         let search = JUnitSuite.Case(
-            "the callers end as in a serial order", in: "races",
-            hasPassed ? .passed : verdict == .invalid ? .failure : .error, message: headline, details: description,
+            "the callers end as in a serial order", in: "races", JUnitSuite.Outcome(verdict), message: headline,
+            details: description,
             seconds: seconds)
         return JUnitSuite.document([JUnitSuite("races", [search], seconds: seconds)])
     }

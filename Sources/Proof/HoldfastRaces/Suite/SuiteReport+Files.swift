@@ -13,7 +13,6 @@ extension SuiteReport {
 
     /// The report as one page that needs no other file.
     var html: String {
-        let verdict: Verdict = hasPassed ? .valid : decidedCount == 0 ? .unknown : .invalid
         let articles = (groups.filter(\.isNew) + groups.filter { !$0.isNew }).enumerated().map { place, group in
             let facts = group.facts.map { "<dt>\($0)</dt><dd class=\"\($0)\">\(JUnitReport.escape($1))</dd>" }
             return """
@@ -27,7 +26,7 @@ extension SuiteReport {
             "<h2>\(heading)</h2><ul>\(lines.map { "<li>\(JUnitReport.escape($0))</li>" }.joined())</ul>"
         }
         return RacePage.document(
-            title: "Races of the test suite", headline: headline, verdict, style: Self.style,
+            title: "Races of the test suite", headline: headline, conclusion.verdict, style: Self.style,
             body: (articles + sections).joined(separator: "\n"))
     }
 
@@ -45,6 +44,7 @@ extension SuiteReport {
         }
         cases.append(
             JUnitSuite.Case("races were run", in: "races", decidedCount > 0 ? .passed : .error, message: headline))
+        cases += JUnitSuite.Case.of(conclusion, in: "races")
         let notes = [headline] + remarks.flatMap { heading, lines in lines.map { "\(heading): \($0)" } }
         return JUnitSuite.document([JUnitSuite("races", cases, notes: notes, seconds: seconds.rounded())])
     }

@@ -1,3 +1,4 @@
+import HoldfastHistory
 import HoldfastTerminal
 
 /// The races of a whole suite: its findings by cause and harm, and what could not be raced.
@@ -5,6 +6,8 @@ struct SuiteReport: Sendable {
     struct Race: Sendable {
         let operation: SuiteOperation
         let result: OperationSearch.Result
+
+        var isDecided: Bool { result.doubt == nil || !result.findings.isEmpty }
     }
 
     /// The findings of all operations that have one cause.
@@ -41,9 +44,13 @@ struct SuiteReport: Sendable {
     let gone: [KnownFindings.Entry]
     /// Whether this run's findings become the baseline.
     let accepts: Bool
+    let conclusion: Conclusion
     let seconds: Double
 
-    init(_ races: [Race], known: KnownFindings, passedTests: Set<String>, accepts: Bool, seconds: Double) {
+    init(
+        _ races: [Race], known: KnownFindings, passedTests: Set<String>, accepts: Bool, acceptsPartial: Bool,
+        seconds: Double
+    ) {
         self.races = races
         self.known = known
         self.accepts = accepts
@@ -65,12 +72,19 @@ struct SuiteReport: Sendable {
             }
             return causes[entry.cause.identity] == nil && passedTests.contains(entry.test) && !isInDoubt
         }
+        let late = races.filter { !$0.isDecided && $0.result.doubt == OperationSearch.lateDoubt }
+        let decided = races.count(where: \.isDecided)
+        // Whoever has accepted a baseline for which the time did not last has accepted a partial test.
+        var checklist = Checklist(acceptsPartial: acceptsPartial || accepts || known.unraced != nil)
+        checklist.add(tested: decided, untested: late.map { "\($0.operation.name) in \($0.operation.test)" })
+        // A suite in which nothing could be raced has shown nothing.
+        let isRight = accepts || !groups.contains(where: \.isNew)
+        conclusion = Conclusion(decided == 0 ? .unknown : isRight ? .valid : .invalid, checklist)
     }
 
-    var decidedCount: Int { races.count { $0.result.doubt == nil || !$0.result.findings.isEmpty } }
+    var decidedCount: Int { conclusion.checklist.tested }
 
-    /// A suite in which nothing could be raced has shown nothing.
-    var hasPassed: Bool { decidedCount > 0 && (accepts || !groups.contains(where: \.isNew)) }
+    var hasPassed: Bool { conclusion.verdict == .valid }
 
     /// The baseline after this run. It keeps what this run has not looked at, so a part of the suite can update it.
     var baseline: KnownFindings {
@@ -83,7 +97,9 @@ struct SuiteReport: Sendable {
             findings: kept + added.map(KnownFindings.Entry.init), unraced: unraced.isEmpty ? nil : unraced.sorted())
     }
 
-    var headline: String {
+    var headline: String { conclusion.headline(sentence, option: "--races-accept-partial") }
+
+    private var sentence: String {
         guard !races.isEmpty else {
             return "No verdict: no test has called a request or a task that writes. See "
                 + "docs/verify/suite-races.md for the calls that are seen."
@@ -92,7 +108,7 @@ struct SuiteReport: Sendable {
         let extent =
             "\(decidedCount) of \(races.count.counted("race")) of \(operations) got a verdict, in "
             + "\(races.map(\.result.runs).reduce(0, +).counted("interleaving")) and \(Int(seconds.rounded())) s."
-        guard decidedCount > 0 else { return "No verdict: \(extent)" }
+        guard conclusion.verdict != .unknown else { return "No verdict: \(extent)" }
         let new = groups.count(where: \.isNew)
         let old = groups.count > new ? ", and \(groups.count - new) known" : ""
         return "\(new == 0 ? "No new finding" : new.counted("new finding"))\(old). \(extent)"

@@ -12,6 +12,8 @@ struct SuiteRequest: Sendable, Decodable {
         /// The path of the baseline file.
         let baseline: String
         let accepts: Bool
+        /// Nil from the plugin of an earlier release.
+        let acceptsPartial: Bool?
         /// The number of an operation and the name of an interleaving, such as `2:a3b1`.
         let replay: String?
     }
@@ -105,7 +107,8 @@ actor SuiteSession {
         if let snapshot = request.race { return try await race(snapshot, in: process) }
         guard let passedTests = request.finish else { return SuiteReply() }
         let report = SuiteReport(
-            races, known: known, passedTests: Set(passedTests), accepts: settings.accepts, seconds: spent.seconds)
+            races, known: known, passedTests: Set(passedTests), accepts: settings.accepts,
+            acceptsPartial: settings.acceptsPartial ?? false, seconds: spent.seconds)
         return SuiteReply(
             text: report.text, page: report.html, junit: report.junit,
             baseline: settings.accepts && report.hasPassed ? try report.baseline.text() : nil,

@@ -24,13 +24,14 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="Race each request and task that writes against itself, on copies of its data in PostgreSQL and Redis. "
         "Example: pytest --races --races-html races.html",
     )
-    add("--races-budget", type=float, default=600, metavar="SECONDS", help="The time for all races. Default: 600.")
+    add("--races-budget", type=float, default=3600, metavar="SECONDS", help="The time for all races. Default: 3600.")
     add(
         "--races-baseline",
         metavar="FILE",
         help="The findings that do not fail the run. Default: races-baseline.json in the root folder, if it exists.",
     )
     add("--races-accept", action="store_true", help="Write this run's findings to the baseline.")
+    add("--races-accept-partial", action="store_true", help="Pass although the time did not last for all races.")
     add("--races-html", metavar="FILE", help="Write the report as a page.")
     add("--races-junit", metavar="FILE", help="Write the report as JUnit XML.")
     add("--races-replay", metavar="NAME", help="Run only the interleaving that a finding names, such as 1:a3b1.")

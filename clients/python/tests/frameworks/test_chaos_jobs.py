@@ -17,7 +17,7 @@ OURS = "exec $HOLDFAST_PROGRAM worker default --python shop --allow-pickle --lea
 KILL = {"fault": "kill", "on": "worker", "at": ["1s"]}
 
 SHOP = """
-import os, sys, time, uuid
+import datetime, os, sys, time, uuid
 import redis
 
 store = redis.Redis.from_url(os.environ["HOLDFAST_STORE"])
@@ -36,6 +36,26 @@ def check_then_act(order):
 def right(order):
     store.sadd("charging", order)
     store.eval("if redis.call('LLEN', KEYS[1]) == 0 then redis.call('RPUSH', KEYS[1], 'charge') end", 1, order)
+
+def prepared(order):
+    if store.set("schema", 1, nx=True):
+        store.set("index", 1)
+    right(order)
+
+def seldom(order):
+    right(order)
+    if store.incr("executions") == 12:
+        store.set("rare", 1)
+        store.set("rare", 2)
+
+def retried_later(order):
+    if not store.sadd("begun", order) and not task.request.retries:
+        raise task.retry(countdown=8)
+    store.rpush(order, "charge")
+
+def reminded(order):
+    right(order)
+    rq.Queue(connection=store).enqueue_in(datetime.timedelta(days=1), "shop.right", order)
 
 if os.environ["LIBRARY"] == "celery":
     import celery
@@ -81,12 +101,12 @@ def chaos(tmp_path):
         result = json.loads(ended.stdout)["results"][0]
         return result | {"rows": {row["guarantee"]: row for row in result["judgements"]}}
 
-    def run(job, faults, library="rq", retry="yes", **commands):
+    def run(job, faults, library="rq", retry="yes", options=(), **commands):
         application = {"worker": OURS, "load": "python shop.py load", "check": "python shop.py check"}
         scenario = {"about": "Each order is charged once.", "application": application | commands, "faults": faults}
-        scenario |= {"topology": {"nodes": 0, "workers": 2}, "budget": {"seconds": 2, "coverage": "60s"}}
+        scenario |= {"topology": {"nodes": 0, "workers": 2}, "budget": {"seconds": 2}}
         (tmp_path / "chaos.yml").write_text(json.dumps(scenario))
-        return call("run", "chaos.yml", "--report", "report", job=job, library=library, retry=retry)
+        return call("run", "chaos.yml", "--report", "report", *options, job=job, library=library, retry=retry)
 
     run.call = call
     return run
@@ -199,3 +219,88 @@ def deadly(order):
     check = "python -c \"from shop import store; assert store.sismember('done', store.get('fatal'))\""
     result = chaos("deadly", [KILL], "celery", worker=WORKERS["celery"], check=check)
     assert result["rows"][DATA]["verdict"] == "valid", result["rows"]
+
+
+PLACES = "each place was tested"
+WORK = "all work is done in time"
+
+
+def test_a_place_that_no_fault_reaches_leaves_no_verdict(chaos, tmp_path):
+    # A repetition takes no order, so the rare branch must fall to a first execution, before any fault.
+    wait = "until test $(redis-cli -u $HOLDFAST_STORE INCRBY executions 0) -gt 12; do sleep 0.1; done"
+    faults = [KILL | {"at": ["12s"]}]
+    result = chaos("seldom", faults, options=["--seconds", "13"], operations=[wait])
+    assert result["verdict"] == "unknown" and "a kill at shop.py" in result["rows"][PLACES]["doubt"], result
+    assert 'class="summary unknown"' in (tmp_path / "report/chaos-1/report.html").read_text()
+
+
+def test_a_partial_test_states_its_share(chaos, tmp_path):
+    result = chaos("right", [KILL], options=["--accept-partial"])
+    assert result["verdict"] == "valid" and result["checklist"]["untested"], result
+    assert "Partial test of 1 of 2 cases (50%)" in (tmp_path / "report/chaos-1/report.html").read_text()
+    assert "<skipped" in (tmp_path / "report/chaos-1/junit.xml").read_text()
+
+
+@pytest.mark.parametrize("job", ["prepared", "reminded"])
+def test_what_happens_once_or_tomorrow_does_not_hold_a_pass_back(chaos, job):
+    result = chaos(job, [KILL])
+    assert result["verdict"] == "valid" and result["untested"], result
+
+
+@pytest.mark.parametrize("pool", ["prefork", "solo", "threads"])
+def test_the_check_waits_for_a_scheduled_retry(chaos, pool):
+    subprocess.run([Path(__file__).parents[4] / "scripts/venv.sh", "celery"], check=True)
+    worker = f"{WORKERS['celery']} --pool {pool}"
+    result = chaos("retried_later", [KILL | {"points": ["job.effected"]}], "celery", worker=worker)
+    assert "ended execution 3" in story(result)
+
+
+def test_a_job_that_stays_in_its_queue_leaves_no_verdict(chaos, tmp_path):
+    load = "python -c \"import shop; [shop.enqueue(f'order-{n}') for n in range(5000)]\"; sleep 600"
+    application = {"worker": WORKERS["rq"], "load": load, "check": "false"}
+    scenario = {"about": "A backlog.", "application": application, "faults": [KILL], "topology": {"nodes": 0}}
+    (tmp_path / "chaos.yml").write_text(json.dumps(scenario | {"budget": {"seconds": 2, "drain": "1s"}}))
+    (tmp_path / "shop.py").write_text(SHOP.replace("def no_key(order):", "def no_key(order):\n    time.sleep(0.5)"))
+    rows = chaos.call("run", "chaos.yml", job="no_key")["rows"]
+    assert [rows[name]["verdict"] for name in (DATA, WORK)] == ["unknown", "unknown"], rows
+
+
+def test_a_job_that_must_not_run_twice_passes(chaos):
+    # A run sets this field for an unprotected tool that it executes as a job.
+    load = (
+        "python -c \"import rq, shop; queue = rq.Queue(connection=shop.store); job = queue.create_job('shop.no_key', "
+        "['order-$$']); shop.store.hset(job.key, 'hf_at_most_once', 1); queue.enqueue_job(job)\""
+    )
+    result = chaos("no_key", [KILL, KILL | {"fault": "pause"}], load=load)
+    assert result["verdict"] == "valid" and result["coverage"][0]["repeated"] == 0, result
+
+
+def test_a_load_that_crashes_is_quoted_and_leaves_no_verdict(chaos):
+    result = chaos("right", [KILL], load="python -c 'raise KeyError(\"url\")'", queues=["default"])
+    assert result["verdict"] == "unknown" and "KeyError: 'url'" in result["crashes"][0], result
+
+
+HOOK = """
+import functools, os, sys
+from django.conf import settings
+settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "db"}})
+from django.db import connection, transaction
+from shop import store
+
+@transaction.atomic
+def pay(order):
+    if connection.cursor().execute("insert or ignore into paid values (%s)", [order]).rowcount:
+        transaction.on_commit(functools.partial(store.rpush, order, "charge"))
+"""
+
+
+def test_a_kill_falls_between_a_commit_and_its_hook(chaos, tmp_path):
+    (tmp_path / "hook.py").write_text(HOOK)
+    result = chaos(
+        "no_key",
+        [KILL],
+        setup="python -c \"import sqlite3; sqlite3.connect('db').execute('create table paid (id primary key)')\"",
+        worker=OURS.replace("shop", "hook"),
+        load='$HOLDFAST_PROGRAM enqueue default hook.pay order-$$ && redis-cli -u $HOLDFAST_STORE RPUSH accepted order-$$',
+    )
+    assert "between a commit and a request of redis" in story(result)

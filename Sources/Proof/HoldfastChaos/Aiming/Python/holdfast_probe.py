@@ -7,31 +7,44 @@ Celery worker need not have Holdfast's package. AimOrders.swift describes the fi
 from __future__ import annotations
 
 import contextlib
+import io
 import json
 import os
 import signal
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextvars import ContextVar
 from pathlib import Path
 from types import FrameType
-from typing import Any
+from typing import Any, NamedTuple
 
 WORKER: str = os.environ["HOLDFAST_CHAOS_PROCESS"]
 ORDERS: Path = Path(os.environ["HOLDFAST_CHAOS_RUN"], "orders")
 _STANDARD_LIBRARY: str = os.path.dirname(os.__file__) + os.sep
 
-# The functions in C by which a program reads or changes something outside itself.
-_C_EFFECTS: frozenset[str] = frozenset(
-    {"send", "sendall", "sendto", "sendmsg", "write", "writelines", "flush", "close", "__exit__", "stat", "access"}
-    | {"listdir", "rename", "replace", "link", "symlink", "unlink", "remove", "mkdir", "rmdir", "system", "fork_exec"}
-    | {"posix_spawn", "execute", "executemany", "executescript", "commit"}
-)
+# The functions in C by which a program changes something outside itself, and the kind of each effect.
+_C_EFFECTS: dict[str, str] = {
+    **dict.fromkeys(["send", "sendall", "sendto", "sendmsg"], "a request"),
+    **dict.fromkeys(["write", "writelines"], "a write"),
+    **dict.fromkeys(["rename", "replace", "link", "symlink", "unlink", "remove", "mkdir", "rmdir"], "a change of files"),
+    **dict.fromkeys(["system", "fork_exec", "posix_spawn"], "a program"),
+    **dict.fromkeys(["execute", "executemany", "executescript"], "a query"),
+    "commit": "a commit",
+}
+# A place follows these only in the user's own code. Libraries also call them to load their own files.
+_C_FILE_USES: frozenset[str] = frozenset({"flush", "close", "__exit__", "stat", "access", "listdir"})
 # Database drivers may do their I/O in code that a profile function cannot see.
 _DRIVER_EFFECTS: frozenset[str] = frozenset({"execute", "executemany", "commit"})
-# The frames of these packages have called the job or the step, so the user's part of a stack ends there.
-_CALLERS: frozenset[str] = frozenset({__name__, "sitecustomize", "holdfast_agents", "asyncio", "threading"})
+# These modules call the job or the step, and these packages begin a task or a thread. The user's stack ends there.
+_ENTRANCES: frozenset[str] = frozenset({__name__, "sitecustomize", "holdfast_agents._chaos"})
+_SCHEDULERS: frozenset[str] = frozenset({"asyncio", "threading"})
+# These packages only carry out the effects of others.
+_TRANSPORTS: frozenset[str] = frozenset(
+    {"socket", "ssl", "http", "urllib3", "httpcore", "anyio", "asyncio", "gevent", "eventlet", "os", "pathlib", "codecs"}
+)
+# What these packages write is not the application's effect.
+_INCIDENTAL: frozenset[str] = frozenset({"holdfast_agents", "logging", "importlib", "_frozen_importlib_external"})
 
 _current: ContextVar[Trace | None] = ContextVar("holdfast_probe_trace", default=None)
 
@@ -64,8 +77,22 @@ def _line(frame: FrameType) -> str:
     return f"{short}:{frame.f_lineno} in {frame.f_code.co_name}"
 
 
+class _Effect(NamedTuple):
+    kind: str
+    library: str
+    # The same for the pieces of one effect, such as the handshake, the head and the body of a request.
+    whole: object
+
+    def __str__(self) -> str:
+        return f"{self.kind} of {self.library}" if self.library else self.kind
+
+
 class Trace:
-    """Follows one execution. Its places are the calls of the user's code that come next after an effect."""
+    """Follows one execution.
+
+    A place follows each effect. It lies before the next call of the user's code, or before the next effect if a library
+    makes that first.
+    """
 
     def __init__(self, id: str, module: str) -> None:
         self._id = id
@@ -73,6 +100,8 @@ class Trace:
         self._package = module.partition(".")[0]
         self._places: dict[str, None] = {}
         self._is_after_effect = False
+        # The last effect, until a place has followed it.
+        self._effect: _Effect | None = None
         self._has_stopped = False
         self._last_line = ""
         self._is_over = False
@@ -88,8 +117,8 @@ class Trace:
         # A task that the execution has left behind still has this trace in its context.
         self._is_over = True
         _current.set(self._outer)
-        if self._places:
-            record("passed", self._id, list(self._places))
+        self._effect = None
+        record("passed", self._id, list(self._places), os.getpid())
 
     def reach_end(self, function: str) -> None:
         place = f"the end of {function}"
@@ -98,40 +127,72 @@ class Trace:
     def observe(self, frame: FrameType, event: str, callee: Any) -> None:
         if self._is_over:
             return
+        name = getattr(callee, "__name__", "") if event == "c_call" else frame.f_code.co_name
         if event == "return":
             if self._is_own(frame):
                 self._last_line = _line(frame)
+            elif name in _DRIVER_EFFECTS:
+                # Such functions call each other, so the effect lies between the first call and the first return.
+                self._is_after_effect = True
+                self._effect = self._effect or _Effect(_C_EFFECTS[name], "", object())
         elif event == "call":
-            name = frame.f_code.co_name
             self._before_call(frame.f_back, name)
-            self._is_after_effect |= name in _DRIVER_EFFECTS and not self._is_own(frame)
+            if name in _DRIVER_EFFECTS and not self._is_own(frame):
+                self._before_effect(frame, _Effect(_C_EFFECTS[name], "", object()))
         elif event == "c_call":
-            name = getattr(callee, "__name__", "")
             self._before_call(frame, name)
-            self._is_after_effect |= name in _C_EFFECTS and _acts_outside(callee)
+            if (name in _C_EFFECTS or name in _C_FILE_USES) and _acts_outside(callee):
+                self._is_after_effect = True
+                if name in _C_EFFECTS and (effect := self._effect_of(callee, frame)) is not None:
+                    self._before_effect(frame, effect)
+                    self._effect = effect
 
     def _is_own(self, frame: FrameType) -> bool:
         package, file = _package(frame), frame.f_code.co_filename
-        if package in _CALLERS or file.startswith("<"):
+        if package in _ENTRANCES or package == "holdfast_agents" or file.startswith("<"):
             return False
         is_installed = "site-packages" in file or "dist-packages" in file or file.startswith(_STANDARD_LIBRARY)
         return package == self._package or not is_installed
 
+    def _effect_of(self, function: Any, caller: FrameType) -> _Effect | None:
+        """Returns None for what is no effect of the application."""
+        entry = _outside_transports(caller)
+        library = _package(entry)
+        if library in _INCIDENTAL:
+            return None
+        kind, owner = _C_EFFECTS[function.__name__], getattr(function, "__self__", None)
+        # A TLS connection has the functions of a file.
+        if kind == "a request" or type(owner).__module__ == "_ssl":
+            while entry.f_back is not None and _package(entry.f_back) == library:
+                entry = entry.f_back
+            return _Effect("a request", "" if self._is_own(entry) else library, entry)
+        return _Effect(kind, "", owner if kind == "a write" else object())
+
+    def _before_effect(self, frame: FrameType, effect: _Effect) -> None:
+        if (last := self._effect) is not None and last.whole is not effect.whole:
+            self._effect = None
+            self._pass(_outside_transports(frame), f", between {last} and {effect}")
+
     def _before_call(self, caller: FrameType | None, callee: str) -> None:
         # Fetching the rows belongs to their query.
-        if not self._is_after_effect or caller is None or callee.startswith("fetch") or not self._is_own(caller):
-            return
-        self._is_after_effect = False
+        if self._is_after_effect and caller is not None and not callee.startswith("fetch") and self._is_own(caller):
+            self._is_after_effect, self._effect = False, None
+            self._pass(caller, "")
+
+    def _pass(self, caller: FrameType | None, detail: str) -> None:
         lines: list[str] = []
-        while caller is not None and _package(caller) not in _CALLERS:
+        while caller is not None and caller.f_globals.get("__name__") not in _ENTRANCES:
             if caller.f_code.co_name == "<module>":
                 # A module is imported only once, so no later execution comes to this place.
                 return
             if self._is_own(caller):
                 lines.append(_line(caller))
+            elif _package(caller) in _SCHEDULERS:
+                break
             caller = caller.f_back
-        place = " > ".join(reversed(lines))
-        if place not in self._places:
+        # A decorator may commit after the function has returned. A recursion counts once, as a loop does.
+        where = " > ".join(dict.fromkeys(reversed(lines))) or f"a library's code around {self._package}"
+        if (place := where + detail) not in self._places:
             self._places[place] = None
             self._obey(place, place)
 
@@ -146,12 +207,39 @@ class Trace:
                 return
 
 
+def _outside_transports(frame: FrameType) -> FrameType:
+    while _package(frame) in _TRANSPORTS and frame.f_back is not None:
+        frame = frame.f_back
+    return frame
+
+
 def _acts_outside(function: Any) -> bool:
-    """Tells `os.replace` from `str.replace`, a socket from a generator, and a file from a mutex or the log."""
+    """Tells `os.replace` from `str.replace`, a socket from a generator, and a file from a buffer, a mutex or the log."""
     owner = getattr(function, "__self__", None)
-    if owner is sys.stdout or owner is sys.stderr:
+    if owner is sys.stdout or owner is sys.stderr or isinstance(owner, (io.BytesIO, io.StringIO)):
         return False
-    return isinstance(owner, type(sys)) or type(owner).__module__ not in ("builtins", "_thread", "collections")
+    if isinstance(owner, type(sys)):
+        return True
+    # The methods of `datetime`, `Decimal` and so on have such names too.
+    is_value = function.__name__ in ("replace", "remove")
+    return not is_value and type(owner).__module__ not in ("builtins", "_thread", "collections")
+
+
+def join_census() -> None:
+    """Tells the run that this process answers for its broker."""
+    (ORDERS / "census" / str(os.getpid())).touch()
+
+
+def answer_census(count: Callable[[], tuple[int, dict[str, float]]]) -> None:
+    """If the run asks, tells it the number of the open jobs, and the times of the scheduled ones by their ids."""
+    if not (ORDERS / "census-wanted").exists():
+        return
+    began = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+    open_jobs, scheduled = count()
+    answer = {"time": began, "open": open_jobs, "scheduled": [{"id": id, "due": due} for id, due in scheduled.items()]}
+    draft = ORDERS / "census" / f"{os.getpid()}.draft"
+    draft.write_text(json.dumps(answer))
+    draft.rename(draft.with_suffix(""))
 
 
 def take(file: Path) -> bool:

@@ -3,15 +3,20 @@
 Both wait for minutes before they hand on the jobs of a worker that has gone. So each worker leaves a claim for what it
 has taken, the run marks the claims of its victims as abandoned, and the other workers end only these waits early. What
 happens to the job then is decided by the library's own code.
+
+At the end of a run, each worker tells what its broker still has.
 """
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import importlib.machinery
 import importlib.util
 import os
 import sys
+import time
+import weakref
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -20,6 +25,7 @@ import holdfast_probe as probe
 
 _NO_RETRY: str = "RQ repeats the job of a dead worker only if it has a retry left: enqueue it with retry=Retry(max=3)"
 _EARLY_ACK: str = "Celery acknowledges a task before it runs: give the task acks_late=True"
+_NO_TIMEOUT: str = "this broker keeps a task for its worker as long as the connection lasts"
 # The score of an abandoned job in RQ's registry of started jobs, where a score is the time at which the job expires.
 _LONG_AGO: int = 1
 
@@ -63,6 +69,17 @@ def _expire_abandoned_jobs(worker: Any) -> bool:
     return any(worker.connection.zcount(key, _LONG_AGO, _LONG_AGO) for key in keys)
 
 
+def _count_rq_jobs(worker: Any) -> tuple[int, dict[str, float]]:
+    open_jobs, scheduled = 0, {}
+    for queue in worker.queues:
+        with worker.connection.pipeline() as pipeline:
+            pipeline.llen(queue.key).zcard(queue.started_job_registry.key)
+            queued, started, later = pipeline.zrange(queue.scheduled_job_registry.key, 0, -1, withscores=True).execute()
+        open_jobs += queued + started
+        scheduled.update((id.decode(), due) for id, due in later)
+    return open_jobs, scheduled
+
+
 def _connect_rq(rq: Any) -> None:
     base = getattr(rq.worker, "BaseWorker", rq.Worker)
 
@@ -72,6 +89,7 @@ def _connect_rq(rq: Any) -> None:
     @_wrap(owner("register_birth"), "register_birth")
     def register_birth(original: Any, worker: Any) -> None:
         original(worker)
+        probe.join_census()
         probe.record("serving", "rq", 0)
 
     @_wrap(owner("dequeue_job_and_maintain_ttl"), "dequeue_job_and_maintain_ttl")
@@ -81,7 +99,12 @@ def _connect_rq(rq: Any) -> None:
 
     maintainer = owner("should_run_maintenance_tasks")
     is_due = maintainer.should_run_maintenance_tasks.fget
-    maintainer.should_run_maintenance_tasks = property(lambda worker: _expire_abandoned_jobs(worker) or is_due(worker))
+
+    def between_jobs(worker: Any) -> bool:
+        probe.answer_census(functools.partial(_count_rq_jobs, worker))
+        return _expire_abandoned_jobs(worker) or is_due(worker)
+
+    maintainer.should_run_maintenance_tasks = property(between_jobs)
 
     @_wrap(owner("perform_job"), "perform_job")
     def perform_job(original: Any, worker: Any, job: Any, *args: Any, **kwargs: Any) -> Any:
@@ -107,8 +130,63 @@ def _expect_celery(_: Any) -> None:
     probe.record("serving", "celery", 0, history="starting")
 
 
+class _CeleryWatch:
+    """Hands on abandoned tasks, and answers the census. It has a thread, because the pools have no loop in common."""
+
+    def __init__(self) -> None:
+        self._received: weakref.WeakSet[Any] = weakref.WeakSet()
+
+    def prepare(self, sender: Any, **_: Any) -> None:
+        is_redis = sender.app.connection_for_read().transport.driver_type == "redis"
+        probe.join_census()
+        probe.record("serving", "celery", 0, None if is_redis else _NO_TIMEOUT)
+
+    def receive(self, request: Any, **_: Any) -> None:
+        self._received.add(request)
+
+    def start(self, sender: Any, **_: Any) -> None:
+        import threading  # The pools of gevent and eventlet must replace it first.
+
+        threading.Thread(target=self._watch, args=(sender,), daemon=True).start()
+
+    def _watch(self, consumer: Any) -> None:
+        while True:
+            # The broker may be away because of a fault. Without an answer, the run takes the work for unfinished.
+            with contextlib.suppress(Exception), consumer.app.connection_for_read() as connection:
+                while True:
+                    for file, delivery_tag in _abandoned("celery"):
+                        self._restore(file, delivery_tag, connection.default_channel)
+                    probe.answer_census(functools.partial(self._count, consumer, connection))
+                    time.sleep(0.2)
+            time.sleep(0.2)
+
+    @staticmethod
+    def _restore(file: Path, delivery_tag: str, channel: Any) -> None:
+        if probe.take(file):
+            try:
+                channel.qos.restore_by_tag(delivery_tag)
+            except Exception:
+                file.write_text(delivery_tag)
+                raise
+
+    def _count(self, consumer: Any, connection: Any) -> tuple[int, dict[str, float]]:
+        open_jobs = len(list(_abandoned("celery")))
+        for queue in consumer.task_consumer.queues:
+            # On Redis an empty queue does not exist.
+            with contextlib.suppress(sys.modules["kombu.exceptions"].ChannelError):
+                open_jobs += connection.default_channel.queue_declare(queue.name, passive=True).message_count
+        # A task with an early acknowledgement is reserved until it ends.
+        reserved = set(sys.modules["celery.worker.state"].reserved_requests)
+        waiting = [request for request in list(self._received) if not request.acknowledged and request not in reserved]
+        scheduled = {request.id: request.eta.timestamp() for request in waiting if request.eta}
+        return open_jobs + len(reserved) + sum(not request.eta for request in waiting), scheduled
+
+
 def _connect_celery(trace: Any) -> None:
-    trace.signals.worker_init.connect(lambda **_: probe.record("serving", "celery", 0), weak=False)
+    watch = _CeleryWatch()
+    trace.signals.worker_init.connect(watch.prepare, weak=False)
+    trace.signals.task_received.connect(watch.receive, weak=False)
+    trace.signals.worker_ready.connect(watch.start, weak=False)
     connected: set[int] = set()
 
     @_wrap(trace, "build_tracer")
@@ -141,14 +219,6 @@ def _connect_celery_on_redis(transport: Any) -> None:
     def ack(original: Any, qos: Any, delivery_tag: str) -> None:
         original(qos, delivery_tag)
         probe.take(_claim("celery", delivery_tag))
-
-    @_wrap(transport.MultiChannelPoller, "on_poll_start")
-    def on_poll_start(original: Any, poller: Any) -> None:
-        if channel := next((channel for channel in poller._channels if channel.active_queues), None):
-            for file, delivery_tag in _abandoned("celery"):
-                if probe.take(file):
-                    channel.qos.restore_by_tag(delivery_tag)
-        original(poller)
 
 
 class _Connector:

@@ -57,14 +57,15 @@ final class Contender: Sendable {
         set { state.withLock { $0.needsWarmUp = newValue } }
     }
 
-    func start(within limit: Duration = AdapterProcess.startDeadline) async throws {
+    func start(within limits: [Duration] = AdapterProcess.startLimits) async throws {
         let began: Instant = runtime.now
-        var adapter: AdapterProcess = try await AdapterProcess.start(
-            servers.adapter, log: log, runtime: runtime)
-        do { _ = try await adapter.open(nodes: links.urls(for: 0), store: servers.store, within: limit) } catch {
-            await adapter.kill()
-            throw ChaosError("\(error)").quoting(log: log)
-        }
+        let adapter: AdapterProcess
+        do {
+            adapter = try await AdapterProcess.opened(
+                servers.adapter, nodes: links.urls(for: 0), store: servers.store, log: log, within: limits,
+                runtime: runtime
+            ).process
+        } catch { throw ChaosError("\(error)").quoting(log: log) }
         state.withLock { [adapter] in
             $0 = State(adapter: adapter, cut: $0.cut, startTime: began.duration(to: runtime.now))
         }
@@ -80,6 +81,7 @@ final class Contender: Sendable {
                 result = .success(try await adapter.ask(request, grace: grace))
             } catch let failure as AdapterReply.Failure {
                 result = .failure(failure)
+                if failure.kind == .unavailable || failure.kind == .failed { tap.noteGivenUp() }
             } catch {
                 await stop()
                 result = .failure(AdapterReply.Failure(.failed, ChaosError("\(error)").quoting(log: log).description))

@@ -110,7 +110,7 @@ extension ScenePlay {
             guard isNew else { return }
             // A library may refuse to start without a majority, or wait for one.
             await a.stop()
-            do { try await a.start(within: a.startTime * 3 + timing.patience) } catch is ChaosError {
+            do { try await a.start(within: [a.startTime * 3 + timing.patience]) } catch is ChaosError {
                 throw Ending.unsupported("a client that starts without a majority, because the adapter did not open")
             }
             story.add("A starts only now")

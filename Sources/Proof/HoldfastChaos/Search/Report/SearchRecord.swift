@@ -60,12 +60,16 @@ struct SearchRecord: Sendable {
             }
             if judgement.verdict != .valid || broken.isEmpty && wasTested(rule) { judgements.append(judgement) }
         }
-        var decided: Judgement = Judgement("search: each scene was decided")
-        decided.figures = [Judgement.Figure("scenes", outcomes.count(where: \.wasReached))]
-        for outcome in outcomes {
-            if let doubt = outcome.doubt { decided.doubt("\(outcome.scene.situation.title): \(doubt)") }
-        }
-        return judgements + [decided]
+        return judgements
+    }
+
+    func checklist(acceptsPartial: Bool) -> Checklist {
+        var checklist: Checklist = Checklist(acceptsPartial: acceptsPartial)
+        checklist.add(
+            tested: outcomes.count { $0.wasReached && $0.doubt == nil },
+            untested: outcomes.compactMap { outcome in outcome.doubt.map { "\(outcome.scene.situation.title): \($0)" } }
+        )
+        return checklist
     }
 
     /// The scenes that no node has played, although other scenes show that the operation usually sends their command.

@@ -100,6 +100,17 @@ final class Wiretap: Sendable {
 
     func noteTimeout() { state.withLock { $0.hasTimedOut = true } }
 
+    /// The client has reported an error. If no scene has disturbed it, a command without a reply shows that it has
+    /// timed out, although it may keep its connection.
+    func noteGivenUp() {
+        state.withLock { state in
+            guard state.held == nil, state.commands.allSatisfy({ $0.lost == nil }) else { return }
+            if state.commands.contains(where: { !$0.isSettled && format.needsReply(to: $0.text.name) }) {
+                state.hasTimedOut = true
+            }
+        }
+    }
+
     func noteDisconnected() { state.withLock { $0.wasDisconnected = true } }
 
     private func treat(_ number: Int, _ direction: LinkFault.Direction) -> Treatment {

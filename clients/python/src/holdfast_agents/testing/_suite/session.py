@@ -44,6 +44,7 @@ class SuiteRaces:
             "budget": option.races_budget,
             "baseline": str(self._files["baseline"]),
             "accepts": option.races_accept,
+            "acceptsPartial": option.races_accept_partial,
             "replay": option.races_replay,
         }
         try:
