@@ -4,8 +4,8 @@ import Synchronization
 
 // How places are chosen:
 //
-// Each fault takes the untested place that has had the fewest turns; among those, a function's own lines come before the
-// functions that it calls, and then the seed decides. If no worker comes there within three seconds, any untested place
+// Each fault takes the untested place that has had the fewest turns; among those, a function's own lines come before
+// the functions that it calls, and then the seed decides. If no worker comes there in three seconds, any untested place
 // will do. After ten more any place will, because some code runs only after a fault. After 20 seconds the worker is hit
 // wherever it is.
 // A job or a step is hit by at most one aimed fault, so that chaos does not use up its retries.

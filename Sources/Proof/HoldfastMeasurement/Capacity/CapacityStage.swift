@@ -54,8 +54,8 @@ package struct CapacityStage: Sendable {
     ///   - operations: In the order in which they were due.
     ///   - limit: The highest p99 that holds. A failed operation counts as slower than that.
     ///   - usual: The latency without a load. A wait of that length is no outage.
-    ///   - followUps: How long the jobs that the operations have enqueued went on after the last operation, in this stage
-    ///     and without a load. No record links them to their operation, so that time is added to each.
+    ///   - followUps: How long the jobs that the operations have enqueued went on after the last operation, in this
+    ///     stage and without a load. No record links them to their operation, so that time is added to each.
     package init(
         rate: Double, phase: CapacitySearch.Phase, _ operations: [TimedOperation], use: ResourceUse,
         kind: LoadTraits.Kind, limit: Duration, usual: Duration,

@@ -301,6 +301,7 @@ def test_a_kill_falls_between_a_commit_and_its_hook(chaos, tmp_path):
         [KILL],
         setup="python -c \"import sqlite3; sqlite3.connect('db').execute('create table paid (id primary key)')\"",
         worker=OURS.replace("shop", "hook"),
-        load='$HOLDFAST_PROGRAM enqueue default hook.pay order-$$ && redis-cli -u $HOLDFAST_STORE RPUSH accepted order-$$',
+        load='$HOLDFAST_PROGRAM enqueue default hook.pay \\"order-$$\\" && '
+        "redis-cli -u $HOLDFAST_STORE RPUSH accepted order-$$",
     )
     assert "between a commit and a request of redis" in story(result)

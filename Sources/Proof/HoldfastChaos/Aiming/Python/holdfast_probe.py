@@ -27,7 +27,9 @@ _STANDARD_LIBRARY: str = os.path.dirname(os.__file__) + os.sep
 _C_EFFECTS: dict[str, str] = {
     **dict.fromkeys(["send", "sendall", "sendto", "sendmsg"], "a request"),
     **dict.fromkeys(["write", "writelines"], "a write"),
-    **dict.fromkeys(["rename", "replace", "link", "symlink", "unlink", "remove", "mkdir", "rmdir"], "a change of files"),
+    **dict.fromkeys(
+        ["rename", "replace", "link", "symlink", "unlink", "remove", "mkdir", "rmdir"], "a change of files"
+    ),
     **dict.fromkeys(["system", "fork_exec", "posix_spawn"], "a program"),
     **dict.fromkeys(["execute", "executemany", "executescript"], "a query"),
     "commit": "a commit",
@@ -41,7 +43,20 @@ _ENTRANCES: frozenset[str] = frozenset({__name__, "sitecustomize", "holdfast_age
 _SCHEDULERS: frozenset[str] = frozenset({"asyncio", "threading"})
 # These packages only carry out the effects of others.
 _TRANSPORTS: frozenset[str] = frozenset(
-    {"socket", "ssl", "http", "urllib3", "httpcore", "anyio", "asyncio", "gevent", "eventlet", "os", "pathlib", "codecs"}
+    {
+        "socket",
+        "ssl",
+        "http",
+        "urllib3",
+        "httpcore",
+        "anyio",
+        "asyncio",
+        "gevent",
+        "eventlet",
+        "os",
+        "pathlib",
+        "codecs",
+    }
 )
 # What these packages write is not the application's effect.
 _INCIDENTAL: frozenset[str] = frozenset({"holdfast_agents", "logging", "importlib", "_frozen_importlib_external"})
@@ -214,7 +229,7 @@ def _outside_transports(frame: FrameType) -> FrameType:
 
 
 def _acts_outside(function: Any) -> bool:
-    """Tells `os.replace` from `str.replace`, a socket from a generator, and a file from a buffer, a mutex or the log."""
+    """Tells `os.replace` from `str.replace`, a socket from a generator, and a file from a buffer or the log."""
     owner = getattr(function, "__self__", None)
     if owner is sys.stdout or owner is sys.stderr or isinstance(owner, (io.BytesIO, io.StringIO)):
         return False

@@ -70,7 +70,8 @@ def _expire_abandoned_jobs(worker: Any) -> bool:
 
 
 def _count_rq_jobs(worker: Any) -> tuple[int, dict[str, float]]:
-    open_jobs, scheduled = 0, {}
+    open_jobs = 0
+    scheduled: dict[str, float] = {}
     for queue in worker.queues:
         with worker.connection.pipeline() as pipeline:
             pipeline.llen(queue.key).zcard(queue.started_job_registry.key)
