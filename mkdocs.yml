@@ -131,6 +131,7 @@ nav:
       - gateway/http-api.md
       - gateway/operations.md
   - Verify:
+      - verify/jobs.md
       - verify/suite-races.md
       - verify/application-races.md
       - verify/redlock-races.md

@@ -27,7 +27,8 @@ struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
             rq:verify- and are deleted at the end. Lock nodes are optional; they keep the witness's marks.
 
             'holdfast verify agent' crash-tests your own agent instead, in any language, and needs no servers. \
-            'holdfast verify race' finds the races of an application that uses locks.
+            'holdfast verify race' finds the races of an application that uses locks, and 'holdfast verify job' tells \
+            whether a Python job is safe to repeat.
 
             Exit status: 0 every guarantee held, 1 a guarantee was violated, 2 there is no verdict: the result is \
             undecided, the nodes are not safe, the run failed or the command line is wrong, 69 the nodes do not answer.
@@ -40,7 +41,7 @@ struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
                 --store 'redis+sentinel://a,b,c/main?replicas=1'
               holdfast verify --nodes rediss://a,rediss://b,rediss://c --tls-ca ca.pem
             """,
-        subcommands: [VerifyAgent.self, VerifyAgentProcess.self, VerifyRace.self, VerifyRaceHost.self])
+        subcommands: [VerifyAgent.self, VerifyAgentProcess.self, VerifyJob.self, VerifyRace.self, VerifyRaceHost.self])
 
     @Option(
         help: ArgumentHelp(

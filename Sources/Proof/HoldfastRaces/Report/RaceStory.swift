@@ -6,16 +6,18 @@ enum RaceStory {
     private static let columnWidth: Int = 54
     private static let mostLines: Int = 200
 
-    static func lines(of run: RunRecord) -> [RaceFinding.Line] {
+    /// - Parameter subjects: The titles of the data that has gone wrong, if that is known.
+    static func lines(of run: RunRecord, about subjects: Set<String>? = nil) -> [RaceFinding.Line] {
         var lateAnswers: [Racer: String] = [:]
         let hasNodes = run.events.contains { $0.answers.keys.contains { $0 > 0 } }
-        let lines: [RaceFinding.Line] = StoryOutline(run).passages.map { events in
+        let lines: [RaceFinding.Line] = StoryOutline(run, about: subjects).passages.map { events in
             let event = events[0]
             guard events.count == 1 else {
                 return RaceFinding.Line(
                     caller: event.caller.rawValue, text: "(\(events.count.counted("other command")))")
             }
             var line = RaceFinding.Line(caller: event.caller.rawValue, text: text(of: event), source: event.source)
+            if event.command?.effect != nil { return line }
             line.answer = event.answer.map { abbreviated($0.text, to: 100) }
             if hasNodes, event.server?.isNode == true { line.answer = answersOfNodes(event.answers) }
             if event.wasBlocked { lateAnswers[event.caller] = exchange(&line.answer, with: "(is blocked)") }
@@ -51,6 +53,7 @@ enum RaceStory {
         case .command(let command, _): abbreviated(withoutColumns(command.text), to: 260)
         case .woke: "(goes on)"
         case .fellSilent: "(waits)"
+        case .losesReply: "(the next request has its effect, but its reply is lost)"
         case .fault(let fault, let keys, let nodes): "(\(text(of: fault, keys, on: nodes)))"
         case .ended(let result):
             result.error.map { "(fails: \($0.beginning(200)))" } ?? result.value.map {

@@ -4,8 +4,12 @@ struct StoryOutline {
     private static let shortStory: Int = 20
 
     private let run: RunRecord
+    private let subjects: Set<String>?
 
-    init(_ run: RunRecord) { self.run = run }
+    init(_ run: RunRecord, about subjects: Set<String>?) {
+        self.run = run
+        self.subjects = subjects
+    }
 
     /// The events in order. Several in one passage are commands of one caller that are told by their number only.
     var passages: [[RunEvent]] {
@@ -20,29 +24,68 @@ struct StoryOutline {
         let read = run.events.filter { $0.written.isEmpty }.flatMap(\.data)
         let locks = run.ledger.released(by: .a).union(run.ledger.released(by: .b)).map(Datum.key)
         let decisive = conflicts.intersection(read + locks + expired).union(observed)
-        return decisive.isEmpty ? wide : passages(showing: decisive)
+        let narrow = decisive.isEmpty ? wide : passages(showing: decisive)
+        guard let subjects, narrow.count > Self.shortStory else { return narrow }
+        let damaged = decisive.filter { subjects.contains($0.title) }
+        return essence(of: damaged.isEmpty ? decisive.isEmpty ? conflicts : decisive : damaged)
+    }
+
+    /// In each turn of a caller: its first write to each of the data, and its last read of it before that.
+    private func essence(of data: Set<Datum>) -> [[RunEvent]] {
+        var shown: Set<Int> = []
+        var reads: [Datum: Int] = [:]
+        var written: Set<Datum> = []
+        var effects: Set<String> = []
+        for (place, event) in run.events.enumerated() {
+            if place > 0, run.events[place - 1].caller != event.caller {
+                shown.formUnion(reads.values)
+                reads = [:]
+                written = []
+                effects = []
+            }
+            guard let command = event.command, !Self.wasHindered(event) else {
+                shown.insert(place)
+                continue
+            }
+            if command.effect != nil, effects.insert(command.verb).inserted { shown.insert(place) }
+            for datum in data.intersection(event.data).subtracting(written) {
+                if event.written.contains(datum) {
+                    written.insert(datum)
+                    shown.insert(place)
+                } else {
+                    reads[datum] = place
+                }
+            }
+        }
+        shown.formUnion(reads.values)
+        return passages(showing: shown)
     }
 
     private static func wasHindered(_ event: RunEvent) -> Bool { event.wasBlocked || event.answer?.errorCode != nil }
 
     private func passages(showing data: Set<Datum>) -> [[RunEvent]] {
-        var passages: [[RunEvent]] = []
-        var isFolding = false
+        var shown: Set<Int> = []
         // The reads that were shown since the last write or switch.
         var reads: Set<String> = []
-        for event in run.events {
-            let goesOn = passages.last?.last?.caller == event.caller
+        for (place, event) in run.events.enumerated() {
+            let goesOn = place > 0 && run.events[place - 1].caller == event.caller
             if !goesOn || !data.isDisjoint(with: event.written) { reads = [] }
-            var isShown = true
             if let command = event.command, !Self.wasHindered(event), !event.data.isEmpty {
-                isShown = !data.isDisjoint(with: event.data) && reads.insert(command.signature).inserted
+                guard !data.isDisjoint(with: event.data), reads.insert(command.signature).inserted else { continue }
             }
-            if !isShown, isFolding, goesOn {
+            shown.insert(place)
+        }
+        return passages(showing: shown)
+    }
+
+    private func passages(showing places: Set<Int>) -> [[RunEvent]] {
+        var passages: [[RunEvent]] = []
+        for (place, event) in run.events.enumerated() {
+            if places.isDisjoint(with: [place - 1, place]), passages.last?.last?.caller == event.caller {
                 passages[passages.count - 1].append(event)
             } else {
                 passages.append([event])
             }
-            isFolding = !isShown
         }
         return passages
     }

@@ -8,6 +8,8 @@ struct Interleaving: Sendable, Equatable {
     var moment: Int?
     /// Whether the other caller has run to its end before, so that the fault strikes the path of a second call.
     var isSecond: Bool = false
+    /// Whether the first caller goes on and loses its next reply. The other one runs only if that makes it fail.
+    var losesReply: Bool = false
 
     var first: Racer { steps[0] }
     /// The number of steps before the first switch.
@@ -27,7 +29,8 @@ struct Interleaving: Sendable, Equatable {
             rest = rest.dropFirst(count)
         }
         if isSecond { name = "\(first.other.rawValue)-then-\(first.rawValue)\(lead)" }
-        let parts: [String?] = [name, reach.map { "reach\($0)" }, fault?.rawValue, moment.map { "at\($0)" }]
+        let trouble = losesReply ? "lost-reply" : fault?.rawValue
+        let parts: [String?] = [name, reach.map { "reach\($0)" }, trouble, moment.map { "at\($0)" }]
         return parts.compactMap(\.self).joined(separator: "-")
     }
 }
@@ -44,6 +47,7 @@ extension Interleaving {
             Array(repeating: match.1 == "a" ? Racer.a : .b, count: Int(match.2) ?? 0)
         }
         fault = name.firstMatch(of: /-([a-z-]+?)(?:-at[0-9]+)?$/).flatMap { RaceFault(rawValue: String($0.1)) }
+        losesReply = name.hasSuffix("-lost-reply")
         reach = name.firstMatch(of: /-reach([1-9])/).flatMap { Int($0.1) }
         moment = name.firstMatch(of: /-at([1-9][0-9]{0,3})/).flatMap { Int($0.1) }
         isSecond = name.prefixMatch(of: /[ab]-then-/) != nil && fault != nil

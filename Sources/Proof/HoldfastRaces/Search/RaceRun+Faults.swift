@@ -36,6 +36,13 @@ extension RaceRun {
         await proxy.change { $0.events.append(event) }
     }
 
+    mutating func loseReply(of caller: Racer) async {
+        isSerial = true
+        record.hasLostReply = true
+        await search.subject.loseReply()
+        await proxy.change { $0.events.append(RunEvent(caller, .losesReply)) }
+    }
+
     /// A Redis key's name may be unknown until a command names it, and until then nobody can notice its expiry.
     mutating func expireSerially(after events: [RunEvent]) async throws {
         guard let expiry = serialExpiry, expiry.place < record.ledger.named.count,

@@ -121,6 +121,10 @@ struct RaceRun {
                 try await inject(due, into: interleaving.first, until: deadline)
                 continue
             }
+            if let interleaving, interleaving.losesReply, step == interleaving.lead, !record.hasLostReply {
+                await loseReply(of: interleaving.first)
+            }
+            if record.hasLostReply, let result = traffic.events.last?.result, result.error == nil { unstarted = [] }
             guard let caller = choose(in: traffic) else { return true }
             if unstarted.contains(caller) {
                 await start(caller, in: &callers)

@@ -8,6 +8,8 @@ struct RunEvent: Sendable {
         case fellSilent
         /// A fault has removed these Redis keys, or has struck these lock nodes.
         case fault(RaceFault, keys: Set<ServerKey>, nodes: [Int])
+        /// Its next request has its effect, but gets no reply.
+        case losesReply
         case ended(PartResult)
     }
 

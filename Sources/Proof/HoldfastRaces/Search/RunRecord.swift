@@ -24,6 +24,7 @@ struct RunRecord: Sendable {
     var observation: Observation = .init()
     /// The fault that has really happened. A planned one may have found nothing to strike.
     var fault: RaceFault?
+    var hasLostReply: Bool = false
     /// The servers for which a client has stopped waiting while its command was held.
     var timeouts: Set<ServerRole> = []
     /// Whether a renewal of a lease has passed without being a step.

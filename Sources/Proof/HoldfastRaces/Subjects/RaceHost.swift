@@ -10,7 +10,8 @@ import Synchronization
 /// `search` it asks the parent to `perform`, `locate` or `crash` parts, gets a `result` with the same `id` for each,
 /// and ends with a `report` or an `error`. It ends with its input.
 ///
-/// The plugin of `pytest --races` sends a ``SuiteRequest`` as `suite`, and gets its reply under the same name.
+/// The plugin of `pytest --races` sends a ``SuiteRequest`` as `suite`, and gets its reply under the same name. So does
+/// the process of `holdfast verify job`.
 package final class RaceHost: RaceSubject {
     private struct Search: Decodable {
         let budget: Double
@@ -36,6 +37,7 @@ package final class RaceHost: RaceSubject {
         var perform: RacePart?
         var locate: Racer?
         var crash: Racer?
+        var loseReply: Bool?
         var report: RaceReport?
         var text: String?
         var page: String?
@@ -82,6 +84,8 @@ package final class RaceHost: RaceSubject {
     func locate(_ caller: Racer) async -> PartResult { await ask(Outgoing(locate: caller)) }
 
     func crash(_ caller: Racer) async { _ = await ask(Outgoing(crash: caller)) }
+
+    func loseReply() async { _ = await ask(Outgoing(loseReply: true)) }
 
     private func announce(_ servers: RaceServers) {
         let environments = [RacePart.setup, .a, .b].map { ($0.rawValue, servers.addresses(for: $0).environment) }

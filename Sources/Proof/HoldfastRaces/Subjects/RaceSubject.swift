@@ -13,12 +13,17 @@ protocol RaceSubject: Sendable {
 
     /// Starts again what has died with a crashed caller.
     func recover() async throws
+
+    /// Lets the outside request that is held now have its effect, and get no reply.
+    func loseReply() async
 }
 
 extension RaceSubject {
     func source(of caller: Racer) async -> String? { nil }
 
     func recover() async throws {}
+
+    func loseReply() async {}
 }
 
 enum RacePart: String, Sendable, Codable {
@@ -43,6 +48,9 @@ struct PartResult: Sendable, Hashable, Codable {
     var site: CodeSite?
     /// In the races of a suite: what both callers have done besides their writes, as `observe` tells it.
     var effects: [SideEffect]?
+    var files: [FileChange]?
+    /// In the races of a suite: a read that has got a recorded reply, although a write may have changed that.
+    var guess: String?
 }
 
 /// How the user of a subject writes the options that a report recommends.

@@ -7,6 +7,8 @@ struct KnownFindings: Sendable, Codable {
         let subject: String
         let function: String
         let fault: Cause.Fault?
+        /// See ``Cause/damage``. Nil in a baseline of 0.7.0.
+        let damage: [String]?
         /// The call that has shown it.
         let operation: String
         let test: String
@@ -16,16 +18,41 @@ struct KnownFindings: Sendable, Codable {
             subject = finding.cause.subject
             function = finding.cause.function
             fault = finding.cause.fault
+            damage = finding.cause.damage.sorted()
             operation = finding.operation.name
             test = finding.operation.test
         }
 
-        var cause: Cause { Cause(harm: harm, subject: subject, function: function, fault: fault) }
+        var cause: Cause {
+            Cause(harm: harm, subject: subject, function: function, fault: fault, damage: Set(damage ?? []))
+        }
+
+        /// Whether the finding has at least a part of this damage. 0.7.0 knew a finding by its subject and function.
+        func appears(in finding: SuiteFinding) -> Bool {
+            let found = finding.cause
+            guard fault == found.fault else { return false }
+            if let damage { return !found.damage.isDisjoint(with: damage) }
+            return (harm == found.harm || harm.concernsData && found.harm.concernsData) && subject == found.subject
+                && (function == finding.site?.innermost ?? found.function || operation == finding.operation.name)
+        }
     }
 
     var findings: [Entry] = []
     /// The operations for which the time budget did not last. A quicker machine must not make their findings new.
     var unraced: [String]?
+    /// The same for the tests whose similar calls were left out.
+    var unracedTests: [String]?
+
+    /// Whether the baseline has all that goes wrong in the finding.
+    func has(_ finding: SuiteFinding) -> Bool {
+        let entries = findings.filter { $0.appears(in: finding) }
+        return entries.contains { $0.damage == nil }
+            || finding.cause.damage.isSubset(of: entries.flatMap { $0.damage ?? [] })
+    }
+
+    func hasLeftOut(_ operation: SuiteOperation) -> Bool {
+        unraced?.contains(operation.name) == true || unracedTests?.contains(operation.test) == true
+    }
 
     /// A file that does not exist has no findings.
     static func read(from path: String) throws(RaceError) -> KnownFindings {

@@ -1,47 +1,55 @@
-// Which operations are raced:
+// Which calls are raced:
 //
-// An operation is raced if it sends a kind of write that no earlier race of its endpoint or task has had. Up to three
-// different sets of statements are raced in any case, because the data of one test can hide a race. Statements are
-// seen in Django's ORM and in SQLAlchemy, and commands in redis-py and valkey-py.
+// Each call that writes is raced against itself, and against the next call of its endpoint that writes. A call that is
+// refused, or writes nothing, may have met a limit that earlier calls have reached, so it is raced against each of the
+// last few of them. Statements are seen in Django's ORM and in SQLAlchemy, and commands in redis-py and valkey-py.
+//
+// A race is similar, and comes last, if an earlier race of its endpoint has had the same statements. From three sets of
+// statements on, it is also similar if it has no new kind of write.
 
-/// Chooses the calls that are raced. A suite calls most endpoints many times, and mostly in the same way.
+/// Finds the races of each call, and tells which of them are likely to show nothing new.
 struct OperationChoice: Sendable {
-    private struct Endpoint: Sendable {
-        /// The writes of the chosen calls, by their tests and numbers.
-        var writes: [String: Set<String>] = [:]
-        var paths: Set<Set<String>> = []
-        var failures: Int = 0
+    struct Race: Sendable, Encodable {
+        let earlier: SuiteOperation.Earlier?
+        let isSimilar: Bool
     }
 
-    /// One test can hide a race, as when its data lets the effect happen twice in a serial order too. So further paths
-    /// are tried up to this number, although they make no new kind of write.
+    private struct Endpoint: Sendable {
+        var writes: Set<String> = []
+        var paths: Set<Set<String>> = []
+        var pairs: Set<[Set<String>]> = []
+    }
+
     private static let leastPaths: Int = 3
-    /// After so many races without a verdict, no other test gets the place of one that has failed.
-    private static let mostFailures: Int = 2
+    private static let mostRivals: Int = 4
 
     private var endpoints: [String: Endpoint] = [:]
+    /// The calls of the present test that have written.
+    private var writers: [SuiteOperation] = []
 
     /// - Parameter isKnown: Whether the baseline has a finding of this call, which only a new race can show to be gone.
-    mutating func choose(_ operation: SuiteOperation, isKnown: Bool) -> Bool {
+    mutating func races(of operation: SuiteOperation, isKnown: Bool) -> [Race] {
         let writes = operation.writes
-        guard !writes.isEmpty else { return false }
+        let isWriter = !writes.isEmpty || operation.kind == .job
+        guard operation.obstacle == nil else { return isWriter ? [Race(earlier: nil, isSimilar: false)] : [] }
+        writers.removeAll { $0.test != operation.test }
         var endpoint = endpoints[operation.name] ?? Endpoint()
-        let hasNewWrite = !writes.isSubset(of: Set(endpoint.writes.values.joined()))
-        let hasNewPath = endpoint.paths.count < Self.leastPaths && !endpoint.paths.contains(operation.path)
-        guard isKnown || hasNewWrite || hasNewPath else { return false }
-        endpoint.writes[Self.key(of: operation)] = writes
-        endpoint.paths.insert(operation.path)
+        var races: [Race] = []
+        if isWriter {
+            let isNewPath = endpoint.paths.count < Self.leastPaths && endpoint.paths.insert(operation.path).inserted
+            let isNew = isKnown || isNewPath || !writes.isSubset(of: endpoint.writes)
+            endpoint.writes.formUnion(writes)
+            races.append(Race(earlier: nil, isSimilar: !isNew))
+        }
+        let rivals = writers.filter { $0.name == operation.name }
+        // A call that has not looked at any data was refused for its own sake.
+        let rivalCount = operation.path.isEmpty ? 0 : isWriter && !operation.isRefused ? 1 : Self.mostRivals
+        for rival in rivals.suffix(rivalCount).reversed() where rival.input == nil || rival.input != operation.input {
+            let isNew = endpoint.pairs.insert([rival.path, operation.path]).inserted || isKnown
+            races.append(Race(earlier: .init(number: rival.number, answer: rival.answer), isSimilar: !isNew))
+        }
         endpoints[operation.name] = endpoint
-        return true
+        if isWriter, !operation.isRefused { writers.append(operation) }
+        return races
     }
-
-    /// Lets a later test try the writes of a call that has got no verdict.
-    mutating func noteFailure(of operation: SuiteOperation) {
-        guard var endpoint = endpoints[operation.name] else { return }
-        endpoint.failures += 1
-        if endpoint.failures < Self.mostFailures { endpoint.writes[Self.key(of: operation)] = nil }
-        endpoints[operation.name] = endpoint
-    }
-
-    private static func key(of operation: SuiteOperation) -> String { "\(operation.number) \(operation.test)" }
 }

@@ -1,8 +1,8 @@
 import HoldfastRuntime
 
-/// Races one operation against itself on the twin, and collects all its findings.
+/// Races one operation against itself or an earlier call on the twin, and collects all its findings.
 ///
-/// Both callers are the same, so only A is held. The plans do not depend on the time that is left, so a second search
+/// If both callers are the same, only A is held. The plans do not depend on the time that is left, so a second search
 /// of the same code has the same findings.
 struct OperationSearch: SearchContext {
     struct Result: Sendable {
@@ -14,23 +14,30 @@ struct OperationSearch: SearchContext {
     }
 
     static let lateDoubt: String = "the time budget was used up. Raise --races-budget, or choose fewer tests"
+    static let unpairedDoubt: String = "two calls answer otherwise in a row than in their test"
     private static let mostCommands: Int = 300
+    private static let orders: [[Racer]] = [[.a, .b], [.b, .a], [.b], [.a]]
 
     let operation: SuiteOperation
     let twin: TwinSubject
     let servers: RaceServers
     let deadline: Instant
+    /// The names of the tables, columns and effects that are not compared.
+    let ignored: [String]
     private(set) var options: RaceOptions = .init()
     private(set) var baseline: Baseline = .init()
-    /// The outcomes of the serial runs, by their numbers of calls.
-    private var serial: [Int: Outcome] = [:]
+    private var serial: [[Racer]: Outcome] = [:]
     private var alone: OperationRun?
     private var comparison: OutcomeComparison = .init()
     private var result: Result = .init()
 
     var subject: any RaceSubject { twin }
 
-    init(_ operation: SuiteOperation, on twin: TwinSubject, _ servers: RaceServers, until deadline: Instant) {
+    init(
+        _ operation: SuiteOperation, on twin: TwinSubject, _ servers: RaceServers, until deadline: Instant,
+        ignoring ignored: [String]
+    ) {
+        self.ignored = ignored
         self.operation = operation
         self.twin = twin
         self.servers = servers
@@ -49,10 +56,7 @@ struct OperationSearch: SearchContext {
     }
 
     private var judge: OperationJudge {
-        OperationJudge(
-            operation: operation, baseline: baseline, alone: alone, once: serial[1] ?? Outcome(),
-            twice: serial[2] ?? Outcome(),
-            comparison: comparison)
+        OperationJudge(operation: operation, baseline: baseline, alone: alone, serial: serial, comparison: comparison)
     }
 
     private func perform(_ plan: RaceRun.Plan, locates: Bool = false) async throws -> OperationRun {
@@ -62,6 +66,7 @@ struct OperationSearch: SearchContext {
         var outcome = record.state == nil ? nil : await twin.outcome
         let locks = baseline.leases(in: record).union(baseline.locks(in: record))
         outcome?.rows.removeAll { $0.key.map(locks.contains) == true }
+        outcome?.remove(ignored)
         return OperationRun(record: record, outcome: outcome, sites: await twin.sites)
     }
 
@@ -71,11 +76,10 @@ struct OperationSearch: SearchContext {
         // In the first run clients connect and caches fill, so it only shows whether the operation can be repeated.
         try requireFaithful(try await perform(.serial([.a, .b])).record)
         let began = servers.runtime.now
-        let orders: [[Racer]] = [[.a, .b], [.b, .a], [.b], [.a]]
-        for order in orders { try await learn(order) }
+        for order in Self.orders { try await learn(order) }
         options.timeout = max(.seconds(10), began.duration(to: servers.runtime.now) * 4)
         baseline.awaitedRenewals = try await findAwaitedRenewals()
-        for order in orders where !baseline.awaitedRenewals.isEmpty { try await learn(order) }
+        for order in Self.orders where !baseline.awaitedRenewals.isEmpty { try await learn(order) }
     }
 
     private mutating func learn(_ order: [Racer]) async throws {
@@ -83,8 +87,9 @@ struct OperationSearch: SearchContext {
         if order == [.a] { alone = run }
         try requireFaithful(run.record)
         guard let outcome = run.outcome else { return }
-        if let earlier = serial[order.count] { comparison.learn(from: earlier, and: outcome) }
-        serial[order.count] = outcome
+        let key = operation.earlier == nil ? Array(Racer.allCases.prefix(order.count)) : order
+        if let earlier = serial[key] { comparison.learn(from: earlier, and: outcome) }
+        serial[key] = outcome
         baseline.add(run.record, of: order)
     }
 
@@ -93,11 +98,20 @@ struct OperationSearch: SearchContext {
         guard run.state != nil, let caller = run.schedule.taken.first, let result = run.result(of: caller) else {
             throw RaceError("it does not end within the timeout when it is repeated, even without a race")
         }
+        if let earlier = operation.earlier {
+            let answers = [(Racer.a, earlier.answer), (.b, operation.answer)]
+            let differs = answers.contains { racer, answer in
+                run.result(of: racer).map { $0.error != nil || answer != nil && $0.value != answer } ?? false
+            }
+            if caller == .a, differs { throw RaceError(Self.unpairedDoubt) }
+            // The test does not tell what its second call does when it comes first.
+            if caller == .b { return }
+        }
         let advice = "It may depend on a file, or on memory that its first call changes"
         if let error = result.error {
             throw RaceError("it fails when it is repeated, with \(error.beginning(120)). \(advice)")
         }
-        if let answer = operation.answer, result.value != answer {
+        if operation.earlier == nil, let answer = operation.answer, result.value != answer {
             throw RaceError(
                 "it answers \(result.value ?? "nothing") when it is repeated, and \(answer) in its test. \(advice)")
         }
@@ -106,13 +120,15 @@ struct OperationSearch: SearchContext {
             throw RaceError("it sends more than \(Self.mostCommands) commands. Test it with less data")
         }
         guard commands.contains(where: Self.mayWrite) else {
-            throw RaceError("it sends no write when it is repeated. \(advice)")
+            throw RaceError(
+                operation.kind == .job
+                    ? "it has no effect that Holdfast sees. Give it arguments and data for which it has work to do"
+                    : "it sends no write when it is repeated. \(advice)")
         }
-        let isRefused = operation.answer.flatMap { Int($0) } ?? 0 >= 400
-        if !isRefused, commands.contains(where: { !$0.written.isEmpty }),
+        if !operation.isRefused, commands.contains(where: { !$0.written.isEmpty }),
             run.committed(by: caller).allSatisfy(\.written.isEmpty)
         {
-            throw RaceError("it commits none of its writes, so it may rely on the transaction of its test")
+            throw RaceError("it commits none of its writes, so it may rely on the transaction of its caller")
         }
     }
 
@@ -124,7 +140,13 @@ struct OperationSearch: SearchContext {
     // MARK: - The interleavings
 
     private var plans: [Interleaving] {
-        guard let alone = baseline.runs[[.a]] else { return [] }
+        let races = (operation.earlier == nil ? [.a] : Racer.allCases).flatMap(switches)
+        let repetitions = operation.isRedelivered ? repetitions : []
+        return operation.kind == .job ? repetitions + races : races + repetitions
+    }
+
+    private func switches(of caller: Racer) -> [Interleaving] {
+        guard let alone = baseline.runs[[caller]] else { return [] }
         let writes = baseline.runs.values.flatMap(\.events).filter(Self.mayWrite)
         let shared = Set(writes.flatMap { $0.keys.map(Datum.key) + ($0.command?.targets ?? []).map(Datum.table) })
         // A switch before a read of data that nobody writes is as good as one after that read.
@@ -133,14 +155,21 @@ struct OperationSearch: SearchContext {
         }
         let switches = planner.singleSwitches.filter { matters($0.lead) && (1..<$0.lead).contains(where: matters) }
         let expiries = planner.plans(for: .expiry).filter { $0.isSecond || matters($0.lead) }
+        return (switches + expiries).filter { $0.first == caller }
+    }
+
+    /// The runs in which a call crashes or loses a reply, and its queue delivers it again.
+    private var repetitions: [Interleaving] {
+        guard let alone = baseline.runs[[.a]] else { return [] }
         // A crash between two reads is as good as one beside them.
         func isWrite(_ step: Int) -> Bool {
             alone.command(ofStep: step).map { $0.data.isEmpty || Self.mayWrite($0) } ?? false
         }
         let count = alone.schedule.taken.count
         let crashes = (1...count).filter { $0 == count || isWrite($0) || isWrite($0 - 1) }
-        return (switches + expiries).filter { $0.first == .a }
-            + (operation.kind == .queuedTask ? crashes.map { Interleaving(.a, $0, fault: .crash) } : [])
+        let requests = (1...count).filter { alone.command(ofStep: $0)?.command?.effect == .request }
+        return crashes.map { Interleaving(.a, $0, fault: .crash) }
+            + requests.map { Interleaving(steps: Interleaving(.a, $0).steps, losesReply: true) }
     }
 
     private mutating func explore(_ plans: [Interleaving]) async throws {
@@ -168,7 +197,7 @@ struct OperationSearch: SearchContext {
         }
         guard !suspects.isEmpty else { return }
         // Some values change only from second to second, and so may have been equal in all serial runs so far.
-        for order in [[Racer.a], [.a, .b]] { try await learn(order) }
+        for order in operation.earlier == nil ? [[.a], [.a, .b]] : Self.orders.reversed() { try await learn(order) }
         try await confirm(suspects)
     }
 
@@ -187,9 +216,13 @@ struct OperationSearch: SearchContext {
         let laterErrors = await findLaterErrors()
         for (plan, run) in suspects {
             for var finding in judge.findings(in: run, of: plan) {
-                var withoutFault = finding.cause
-                withoutFault.fault = nil
-                guard !confirmed.contains(finding.cause), !confirmed.contains(withoutFault) else { continue }
+                // A job needs one example of each damage, whatever leads to it.
+                let told = confirmed.filter { [nil, finding.cause.fault].contains($0.fault) || operation.kind == .job }
+                guard !finding.cause.damage.isSubset(of: told.flatMap(\.damage)) else { continue }
+                if let guess = run.outcome?.guess {
+                    result.doubt = "it is safe only if the reply to \(guess) changes after its write, which is unknown"
+                    continue
+                }
                 let again = run.outcome == nil ? run : try await race(plan)
                 guard judge.findings(in: again, of: plan).contains(where: { $0.cause == finding.cause }) else {
                     result.doubt = "the same interleaving ends in different ways, so chance or time plays a part"

@@ -1,3 +1,5 @@
+import Glibc
+
 /// What a run has changed, compared with the state before it.
 struct Outcome: Sendable {
     /// A row that has come or gone. An update is one of each, and an element of a Redis key counts as a row.
@@ -12,8 +14,20 @@ struct Outcome: Sendable {
 
     var rows: [Row] = []
     var effects: [SideEffect] = []
+    /// A read that has got the reply of the first call, although a write to its service may have changed that.
+    var guess: String?
 
     func count(of effect: String) -> Int { effects.count { $0.name == effect } }
+
+    /// Leaves out the tables, columns and effects that have one of these names. A star stands for any text.
+    mutating func remove(_ patterns: [String]) {
+        guard !patterns.isEmpty else { return }
+        func isNamed(_ name: String) -> Bool { patterns.contains { fnmatch($0, name, 0) == 0 } }
+        effects.removeAll { isNamed($0.name) }
+        rows = rows.filter { !isNamed($0.table) }.map { row in
+            Row(table: row.table, fields: row.fields.filter { !isNamed("\(row.table).\($0.key)") }, count: row.count)
+        }
+    }
 }
 
 /// Compares outcomes, and ignores what differs by chance: new ids, the time of day, and random values.
@@ -25,6 +39,13 @@ struct OutcomeComparison: Sendable {
         let extraRows: Int
         /// The columns whose values differ.
         let columns: [String]
+
+        /// See ``Cause/damage``.
+        var damage: [String] {
+            if extraRows != 0 || columns.isEmpty { return ["rows of \(table)"] }
+            // The fields of a hash are often ids.
+            return columns.map { "\(table).\(table.hasPrefix(Datum.keyPrefix) ? $0.withoutIDs : $0)" }
+        }
     }
 
     private struct Column: Sendable, Hashable {
@@ -41,6 +62,7 @@ struct OutcomeComparison: Sendable {
     private var noisyTables: Set<String> = []
     private var noisyColumns: Set<Column> = []
     private(set) var noisyEffects: Set<String> = []
+    private var noisyContents: Set<String> = []
     /// One time of each group of close ones, in minutes.
     private var times: [Int] = []
 
@@ -58,6 +80,22 @@ struct OutcomeComparison: Sendable {
         }
         let names = Set((first.effects + second.effects).map(\.name))
         noisyEffects.formUnion(names.filter { first.count(of: $0) != second.count(of: $0) })
+        for name in names where missingContent(of: name, in: first, from: second) != nil { noisyContents.insert(name) }
+    }
+
+    /// The content of an effect that `expected` has more often than `outcome`.
+    mutating func missingContent(of name: String, in outcome: Outcome, from expected: Outcome) -> String? {
+        guard !noisyContents.contains(name) else { return nil }
+        var present: [String: Int] = [:]
+        for effect in outcome.effects where effect.name == name {
+            present[plain(effect.content ?? ""), default: 0] += 1
+        }
+        for effect in expected.effects where effect.name == name {
+            let content = plain(effect.content ?? "")
+            present[content, default: 0] -= 1
+            if present[content] == -1 { return effect.content ?? "" }
+        }
+        return nil
     }
 
     mutating func differences(of outcome: Outcome, from expected: Outcome) -> [Difference] {

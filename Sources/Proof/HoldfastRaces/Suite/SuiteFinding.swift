@@ -5,6 +5,7 @@ enum Harm: String, Sendable, Codable, CaseIterable {
     case wrongData = "wrong-data"
     case repeatedEffect = "repeated-effect"
     case lostEffect = "lost-effect"
+    case extraSuccess = "extra-success"
     case brokenLock = "broken-lock"
     case error
 
@@ -17,15 +18,27 @@ enum Harm: String, Sendable, Codable, CaseIterable {
         case .wrongData: "Data is lost or wrong"
         case .repeatedEffect: "An effect is repeated"
         case .lostEffect: "An effect is lost"
+        case .extraSuccess: "Two calls succeed where only one may"
         case .brokenLock: "A lock is broken"
         case .error: "A call fails"
         }
     }
 }
 
-/// It identifies a finding across operations, runs and edits of the code.
+/// What goes wrong in a finding.
 struct Cause: Sendable, Equatable {
-    enum Fault: String, Sendable, Codable { case expiry, crash }
+    enum Fault: String, Sendable, Codable {
+        case expiry, crash
+        case lostReply = "lost-reply"
+
+        var condition: String {
+            switch self {
+            case .expiry: " after a lease has expired"
+            case .crash: " after a crash"
+            case .lostReply: " after a lost reply"
+            }
+        }
+    }
 
     var harm: Harm
     /// The table, the pattern of a Redis key, the effect, or the class of the error.
@@ -34,26 +47,26 @@ struct Cause: Sendable, Equatable {
     let function: String
     /// Nil if the order of the commands is enough.
     var fault: Fault?
+    /// All that is wrong after the run, in terms that no refactoring changes: `accounts.cents`, `rows of payments`, or
+    /// an effect or an error with the tables that the call writes.
+    var damage: Set<String> = []
 
-    /// One write can double a row in one test and break later calls in another, and it has one repair.
-    var identity: [String?] { [harm.concernsData ? nil : harm.rawValue, subject, function, fault?.rawValue] }
+    /// It is the same across operations, runs and edits of the code.
+    var identity: [String] { [fault?.rawValue ?? ""] + damage.sorted() }
 
-    var title: String {
-        let condition = fault.map { $0 == .crash ? " after a crash" : " after a lease has expired" }
-        return "\(harm.title)\(condition ?? ""): \(subject)"
-    }
+    var title: String { "\(harm.title)\(fault?.condition ?? ""): \(subject)" }
 
     /// A race that needs no fault happens far more often than one that does.
     func isWorse(than other: Cause) -> Bool {
         func rank(_ cause: Cause) -> (Int, Int, String, String, String) {
             let harm = Harm.allCases.firstIndex(of: cause.harm) ?? 0
-            return (cause.fault == nil ? 0 : 1, harm, cause.subject, cause.function, cause.fault?.rawValue ?? "")
+            return (cause.fault == nil ? 0 : 1, harm, cause.subject, cause.function, cause.identity.joined())
         }
         return rank(self) < rank(other)
     }
 }
 
-/// One way in which an operation goes wrong when it races itself.
+/// One way in which an operation goes wrong in a race, or when it is repeated.
 struct SuiteFinding: Sendable {
     var cause: Cause
     /// Sentences that compare the run with the serial ones.
@@ -64,5 +77,8 @@ struct SuiteFinding: Sendable {
     let interleaving: Interleaving
     let operation: SuiteOperation
 
-    var replay: String { "\(operation.command) --races-replay \(operation.number):\(interleaving.name)" }
+    var replay: String {
+        let option = operation.kind == .job ? "--only " : "--races-replay \(operation.numbers):"
+        return "\(operation.command) \(option)\(interleaving.name)"
+    }
 }

@@ -6,6 +6,14 @@ struct SuiteOperation: Sendable, Decodable {
         case queuedTask
         /// A management command, or a function that a scheduler calls.
         case task
+        /// The example call of `holdfast verify job`.
+        case job
+    }
+
+    /// An earlier call of the same endpoint in the same test.
+    struct Earlier: Sendable, Codable {
+        let number: Int
+        let answer: String?
     }
 
     /// Such as `POST /orders/{id}/pay`. All calls of one endpoint or task have the same name.
@@ -14,7 +22,7 @@ struct SuiteOperation: Sendable, Decodable {
     let test: String
     /// Its place among the operations of its test, from 1.
     let number: Int
-    /// The command line that runs only its test, with the option `--races`.
+    /// The command line that runs only its test or its job.
     let command: String
     /// The status that a request has got in its test.
     let answer: String?
@@ -23,6 +31,20 @@ struct SuiteOperation: Sendable, Decodable {
     let redisCommands: [String]
     /// Why it cannot be raced, and what to change.
     let obstacle: String?
+    /// Two calls with the same value are one request. Nil if that is unknown.
+    var input: String?
+    /// Caller A makes this call in the race. Nil if both callers make the same one.
+    var earlier: Earlier?
+
+    /// Whether a queue delivers it again after a crash.
+    var isRedelivered: Bool { earlier == nil && (kind == .queuedTask || kind == .job) }
+
+    var isRefused: Bool { Self.isRefusal(answer) }
+
+    /// Such as `2`, or `1+2` for two different calls.
+    var numbers: String { (earlier.map { "\($0.number)+" } ?? "") + String(number) }
+
+    static func isRefusal(_ answer: String?) -> Bool { answer.flatMap { Int($0) } ?? 0 >= 400 }
 
     /// The kinds of its writes, such as "update orders".
     var writes: Set<String> {
@@ -47,13 +69,45 @@ struct CodeSite: Sendable, Hashable, Codable {
     let line: Int
     let function: String
     let code: String
+    /// The ``name`` of the application's innermost function, by which the baselines of 0.7.0 know a finding.
+    var innermost: String?
 
     /// It stays the same when lines are added to the file.
     var name: String { "\(file):\(function)" }
 }
 
-/// Something that an operation has done besides its writes: a mail, a signal, or the call of a mock.
+/// Something that an operation has done besides its writes: a request, a mail, a job, a signal or the call of a mock.
 struct SideEffect: Sendable, Hashable, Codable {
     let name: String
     let site: CodeSite?
+    /// The idempotency key, the Message-ID or the job's id, by which its receiver knows a repetition.
+    var key: String?
+    /// Its receiver and its arguments.
+    var content: String?
+
+    var keyName: String {
+        name == "mail" ? "a Message-ID" : name.hasPrefix("enqueue ") ? "an id" : "an idempotency key"
+    }
+
+    /// The effects without those that repeat the key of an earlier one.
+    static func distinct(_ effects: [SideEffect]) -> [SideEffect] {
+        var keys: Set<[String]> = []
+        return effects.filter { effect in effect.key.map { keys.insert([effect.name, $0]).inserted } ?? true }
+    }
+}
+
+/// A version of a file that has come or gone.
+struct FileChange: Sendable, Hashable, Codable {
+    static let prefix: String = "files "
+
+    /// Its `path`, `size` and `content`.
+    let fields: [String: String]
+    let count: Int
+
+    /// The files with one extension form a table, because their names and folders are often random.
+    var row: Outcome.Row {
+        let name = fields["path"]?.split(separator: "/").last ?? ""
+        let suffix = name.firstMatch(of: /.(\.[A-Za-z][A-Za-z0-9]{0,6})$/)?.1 ?? ""
+        return Outcome.Row(table: "\(Self.prefix)*\(suffix)", fields: fields, count: count)
+    }
 }

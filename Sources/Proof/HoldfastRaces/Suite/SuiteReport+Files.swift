@@ -26,7 +26,8 @@ extension SuiteReport {
             "<h2>\(heading)</h2><ul>\(lines.map { "<li>\(JUnitReport.escape($0))</li>" }.joined())</ul>"
         }
         return RacePage.document(
-            title: "Races of the test suite", headline: headline, conclusion.verdict, style: Self.style,
+            title: isJob ? "Repetitions of a job" : "Races of the test suite", headline: headline, conclusion.verdict,
+            style: Self.style,
             body: (articles + sections).joined(separator: "\n"))
     }
 

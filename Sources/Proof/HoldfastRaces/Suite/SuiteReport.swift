@@ -6,7 +6,10 @@ struct SuiteReport: Sendable {
     struct Race: Sendable {
         let operation: SuiteOperation
         let result: OperationSearch.Result
+        /// Whether an earlier race has had the same statements, so that a pass does not need this one.
+        var isSimilar: Bool = false
 
+        var isLate: Bool { result.doubt == OperationSearch.lateDoubt }
         var isDecided: Bool { result.doubt == nil || !result.findings.isEmpty }
     }
 
@@ -21,8 +24,12 @@ struct SuiteReport: Sendable {
         var facts: [(label: String, text: String)] {
             let site = finding.site.map { "\($0.file):\($0.line), in \($0.function): \($0.code.beginning(120))" }
             let more = operations.count > 3 ? ", and \(operations.count - 3) more" : ""
+            let pair = finding.operation.earlier.map {
+                " (calls \($0.number) and \(finding.operation.number) of its test)"
+            }
             let facts: [(String, String?)] = [
-                ("in", operations.prefix(3).joined(separator: ", ") + more), ("at", site), ("found", finding.detail),
+                ("in", operations.prefix(3).joined(separator: ", ") + more + (pair ?? "")), ("at", site),
+                ("found", finding.detail),
                 ("repair", finding.repair), ("replay", finding.replay),
             ]
             return facts.compactMap { label, text in text.map { (label, $0) } }
@@ -38,6 +45,8 @@ struct SuiteReport: Sendable {
     private static let mostStories: Int = 3
 
     let races: [Race]
+    /// The number of the pairs of calls that do not fit together without what their test does between them.
+    let unpaired: Int
     let known: KnownFindings
     let groups: [Group]
     /// The known findings whose calls were raced again without them.
@@ -51,15 +60,16 @@ struct SuiteReport: Sendable {
         _ races: [Race], known: KnownFindings, passedTests: Set<String>, accepts: Bool, acceptsPartial: Bool,
         seconds: Double
     ) {
+        unpaired = races.count { $0.result.doubt == OperationSearch.unpairedDoubt }
+        let races = races.filter { $0.result.doubt != OperationSearch.unpairedDoubt }
         self.races = races
         self.known = known
         self.accepts = accepts
         self.seconds = seconds
         let causes = Dictionary(grouping: races.flatMap(\.result.findings), by: \.cause.identity)
-        let knownCauses = Set(known.findings.map(\.cause.identity))
-        let groups = causes.compactMap { identity, findings -> Group? in
+        let groups = causes.values.compactMap { findings -> Group? in
             let operations = Set(findings.map(\.operation.name))
-            let isKnown = knownCauses.contains(identity) || operations.isSubset(of: known.unraced ?? [])
+            let isKnown = findings.allSatisfy { known.has($0) || known.hasLeftOut($0.operation) }
             let clearest = findings.min { one, other in
                 one.cause == other.cause ? one.story.count < other.story.count : one.cause.isWorse(than: other.cause)
             }
@@ -70,9 +80,10 @@ struct SuiteReport: Sendable {
             let isInDoubt = races.contains { race in
                 race.operation.test == entry.test && race.operation.name == entry.operation && race.result.doubt != nil
             }
-            return causes[entry.cause.identity] == nil && passedTests.contains(entry.test) && !isInDoubt
+            return !causes.values.joined().contains(where: entry.appears) && passedTests.contains(entry.test)
+                && !isInDoubt
         }
-        let late = races.filter { !$0.isDecided && $0.result.doubt == OperationSearch.lateDoubt }
+        let late = races.filter { !$0.isDecided && $0.isLate && !$0.isSimilar }
         let decided = races.count(where: \.isDecided)
         // Whoever has accepted a baseline for which the time did not last has accepted a partial test.
         var checklist = Checklist(acceptsPartial: acceptsPartial || accepts || known.unraced != nil)
@@ -84,20 +95,43 @@ struct SuiteReport: Sendable {
 
     var decidedCount: Int { conclusion.checklist.tested }
 
+    var isJob: Bool { races.first?.operation.kind == .job }
+
     var hasPassed: Bool { conclusion.verdict == .valid }
 
     /// The baseline after this run. It keeps what this run has not looked at, so a part of the suite can update it.
     var baseline: KnownFindings {
-        let kept = known.findings.filter { !gone.contains($0) }
-        let keptCauses = Set(kept.map(\.cause.identity))
-        let added = groups.map(\.finding).filter { !keptCauses.contains($0.cause.identity) }
-        let late = races.filter { $0.result.doubt == OperationSearch.lateDoubt }.map(\.operation.name)
-        let unraced = Set(known.unraced ?? []).subtracting(races.map(\.operation.name)).union(late)
-        return KnownFindings(
-            findings: kept + added.map(KnownFindings.Entry.init), unraced: unraced.isEmpty ? nil : unraced.sorted())
+        let findings = races.flatMap(\.result.findings)
+        // An entry of 0.7.0 makes way for the exact ones.
+        var baseline = KnownFindings(
+            findings: known.findings.filter { entry in
+                !gone.contains(entry) && (entry.damage != nil || !findings.contains(where: entry.appears))
+            })
+        for group in groups where !baseline.has(group.finding) { baseline.findings.append(.init(group.finding)) }
+        func unraced(_ before: [String]?, isSimilar: Bool, _ name: (SuiteOperation) -> String) -> [String]? {
+            let late = races.filter { $0.isLate && $0.isSimilar == isSimilar }.map(\.operation).map(name)
+            let names = Set(before ?? []).subtracting(races.map(\.operation).map(name)).union(late)
+            return names.isEmpty ? nil : names.sorted()
+        }
+        baseline.unraced = unraced(known.unraced, isSimilar: false, \.name)
+        baseline.unracedTests = unraced(known.unracedTests, isSimilar: true, \.test)
+        return baseline
     }
 
-    var headline: String { conclusion.headline(sentence, option: "--races-accept-partial") }
+    var headline: String {
+        isJob ? sentence(about: races[0]) : conclusion.headline(sentence, option: "--races-accept-partial")
+    }
+
+    private func sentence(about job: Race) -> String {
+        let name = job.operation.name
+        if conclusion.verdict == .unknown {
+            return "No verdict on \(name): \(job.result.doubt ?? "it was not tested")."
+        }
+        let extent = "in \(job.result.runs.counted("disturbed run")) and \(Int(seconds.rounded())) s."
+        return groups.isEmpty
+            ? "\(name) is safe to repeat with this example: it has ended as one call does, \(extent)"
+            : "\(name) is not safe to repeat: \(groups.count.counted("finding")), \(extent)"
+    }
 
     private var sentence: String {
         guard !races.isEmpty else {
@@ -129,9 +163,13 @@ struct SuiteReport: Sendable {
             ("Gone since the baseline", gone.map { "\($0.cause.title), in \($0.function)" }),
             (
                 "Not raced to the end",
-                doubts.map { reason, operations, count in
-                    "\(count.counted("race")): \(reason). (\(operations.joined(separator: ", ").beginning(200)))"
-                }
+                isJob && groups.isEmpty
+                    ? []
+                    : doubts.map { reason, operations, count in
+                        "\(count.counted("race")): \(reason). (\(operations.joined(separator: ", ").beginning(200)))"
+                    }
+                        + (unpaired == 0
+                            ? [] : ["\(unpaired.counted("pair")) of calls: \(OperationSearch.unpairedDoubt)."])
             ),
             (
                 "Not compared, because they differ between equal runs",
@@ -151,10 +189,11 @@ struct SuiteReport: Sendable {
         for (heading, items) in [(heading: "Known", lines: old)] + remarks where !items.isEmpty {
             lines += ["\(heading):"] + items.map { "  - \($0.beginning(600))" } + [""]
         }
+        if isJob, !groups.isEmpty { lines.append("If a difference does no harm, name it with --ignore.") }
         lines.append(headline)
         if accepts {
             if hasPassed { lines.append("The baseline now has \(baseline.findings.count.counted("finding")).") }
-        } else if groups.contains(where: \.isNew) || !gone.isEmpty {
+        } else if !isJob, groups.contains(where: \.isNew) || !gone.isEmpty {
             lines.append("To make this the baseline, add --races-accept. --races-html FILE writes all stories.")
         }
         return lines.joined(separator: "\n").visible

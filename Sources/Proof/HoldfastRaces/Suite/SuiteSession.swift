@@ -2,7 +2,7 @@ import Foundation
 import HoldfastRuntime
 import HoldfastTerminal
 
-/// What the plugin of `pytest --races` asks the host. It sets one field, and waits for the reply.
+/// What the process of `pytest --races` or `holdfast verify job` asks the host. It sets one field, and waits for the reply.
 struct SuiteRequest: Sendable, Decodable {
     struct Settings: Sendable, Decodable {
         /// An empty folder for the socket files and the schemas. The plugin removes it at its end.
@@ -14,8 +14,11 @@ struct SuiteRequest: Sendable, Decodable {
         let accepts: Bool
         /// Nil from the plugin of an earlier release.
         let acceptsPartial: Bool?
-        /// The number of an operation and the name of an interleaving, such as `2:a3b1`.
+        /// The ``SuiteOperation/numbers`` and the name of an interleaving, such as `2:a3b1`.
         let replay: String?
+        let isJob: Bool?
+        /// The names of the tables, columns and effects that are not compared.
+        let ignored: [String]?
     }
 
     struct Schema: Sendable, Decodable {
@@ -27,6 +30,7 @@ struct SuiteRequest: Sendable, Decodable {
     /// The data that an operation has found in its test.
     struct Snapshot: Sendable, Decodable {
         let operation: SuiteOperation
+        let isSimilar: Bool?
         /// The id of a ``Schema``; nil if the operation has not used PostgreSQL.
         let schema: Int?
         /// A JSON object with the texts of the records of each table.
@@ -37,14 +41,18 @@ struct SuiteRequest: Sendable, Decodable {
     let begin: Settings?
     /// Copy this schema now, while it exists.
     let schema: Schema?
-    /// A test has made this call. Is it to be raced?
+    /// A test has made this call. Which races does it have?
     let offer: SuiteOperation?
     let race: Snapshot?
+    /// Only similar calls are left, so they may have the rest of the budget.
+    let testsHaveEnded: Bool?
     /// The suite has ended, and these tests have passed.
     let finish: [String]?
 }
 
 struct SuiteReply: Sendable, Encodable {
+    var races: [OperationChoice.Race]?
+    /// Whether one of those is against the call itself, for the plugin of 0.7.0.
     var isChosen: Bool?
     /// Whether the time budget is used up, so that further calls need no snapshot.
     var isLate: Bool?
@@ -55,6 +63,8 @@ struct SuiteReply: Sendable, Encodable {
     /// The new content of the baseline file, if it is to be written.
     var baseline: String?
     var hasPassed: Bool?
+    /// The report for programs.
+    var summary: SuiteSummary?
 }
 
 /// Chooses, races and reports the operations of one run of `pytest --races`.
@@ -65,9 +75,10 @@ actor SuiteSession {
     private let servers: RaceServers
     private let database: TwinDatabase?
     private let known: KnownFindings
-    private let replay: (number: Int, plan: Interleaving)?
+    private let replay: (numbers: String, plan: Interleaving)?
     private var choice: OperationChoice = .init()
     private var races: [SuiteReport.Race] = []
+    private var haveTestsEnded: Bool = false
     private var spent: Duration = .zero
     private var nextProgress: Duration = .zero
     private var schemaFailures: [Int: RaceError] = [:]
@@ -81,12 +92,16 @@ actor SuiteSession {
         }
         replay = try settings.replay.map { text in
             let parts = text.split(separator: ":").map(String.init)
-            guard parts.count == 2, let number = Int(parts[0]), let plan = Interleaving(name: parts[1]),
+            guard parts.count == 2, parts[0].wholeMatch(of: /[0-9]+(\+[0-9]+)?/) != nil,
+                let plan = Interleaving(name: parts[1]),
                 [nil, .expiry, .crash].contains(plan.fault), !settings.accepts
             else {
-                throw RaceError("give --races-replay as a finding tells it, such as 1:a3b1, without --races-accept")
+                throw RaceError(
+                    settings.isJob == true
+                        ? "give --only as a finding tells it, such as a3b1-crash"
+                        : "give --races-replay as a finding tells it, such as 1:a3b1, without --races-accept")
             }
-            return (number, plan)
+            return (parts[0], plan)
         }
         known = settings.replay == nil ? try KnownFindings.read(from: settings.baseline) : KnownFindings()
         self.settings = settings
@@ -103,7 +118,11 @@ actor SuiteSession {
 
     func answer(_ request: SuiteRequest, from process: RaceHost) async throws -> SuiteReply {
         if let schema = request.schema { try await copy(schema) }
-        if let operation = request.offer { return SuiteReply(isChosen: choose(operation), isLate: timeLeft <= .zero) }
+        if request.testsHaveEnded == true { haveTestsEnded = true }
+        if let operation = request.offer {
+            let races = choose(operation)
+            return SuiteReply(races: races, isChosen: races.contains { $0.earlier == nil }, isLate: timeLeft <= .zero)
+        }
         if let snapshot = request.race { return try await race(snapshot, in: process) }
         guard let passedTests = request.finish else { return SuiteReply() }
         let report = SuiteReport(
@@ -112,7 +131,7 @@ actor SuiteSession {
         return SuiteReply(
             text: report.text, page: report.html, junit: report.junit,
             baseline: settings.accepts && report.hasPassed ? try report.baseline.text() : nil,
-            hasPassed: report.hasPassed)
+            hasPassed: report.hasPassed, summary: SuiteSummary(report))
     }
 
     private func file(ofSchema id: Int) -> String { "\(settings.directory)/schema-\(id).sql" }
@@ -123,39 +142,41 @@ actor SuiteSession {
         } catch let error as RaceError { schemaFailures[schema.id] = error }
     }
 
-    private func choose(_ operation: SuiteOperation) -> Bool {
+    private func choose(_ operation: SuiteOperation) -> [OperationChoice.Race] {
         let isKnown = known.findings.contains { $0.test == operation.test && $0.operation == operation.name }
-        guard replay.map({ $0.number == operation.number }) ?? choice.choose(operation, isKnown: isKnown) else {
+        return choice.races(of: operation, isKnown: isKnown || replay != nil).filter { race in
+            var operation = operation
+            operation.earlier = race.earlier
+            if let replay, replay.numbers != operation.numbers { return false }
+            guard let doubt = operation.obstacle ?? (timeLeft <= .zero ? OperationSearch.lateDoubt : nil) else {
+                return true
+            }
+            races.append(SuiteReport.Race(operation: operation, result: .init(doubt: doubt), isSimilar: race.isSimilar))
             return false
         }
-        guard let doubt = operation.obstacle ?? (timeLeft <= .zero ? OperationSearch.lateDoubt : nil) else {
-            return true
-        }
-        record(OperationSearch.Result(doubt: doubt), of: operation)
-        return false
-    }
-
-    private func record(_ result: OperationSearch.Result, of operation: SuiteOperation) {
-        races.append(SuiteReport.Race(operation: operation, result: result))
-        if let doubt = result.doubt, doubt != OperationSearch.lateDoubt { choice.noteFailure(of: operation) }
     }
 
     private func race(_ snapshot: SuiteRequest.Snapshot, in process: RaceHost) async throws -> SuiteReply {
+        let isSimilar = snapshot.isSimilar ?? false
+        // A process keeps only a few similar calls for the end. The others leave half of the time to the coming tests.
+        let allowance = timeLeft - (isSimilar && !haveTestsEnded ? .seconds(settings.budget / 2) : .zero)
         let began = servers.runtime.now
         var result = OperationSearch.Result()
         do {
-            guard timeLeft > .zero else { throw RaceError(OperationSearch.lateDoubt) }
+            guard allowance > .zero else { throw RaceError(OperationSearch.lateDoubt) }
             let twin = TwinSubject(
                 process, database: try await load(snapshot),
                 redis: try await TwinRedis(snapshot.keys, servers.inspector))
-            var search = OperationSearch(snapshot.operation, on: twin, servers, until: began.advanced(by: timeLeft))
+            var search = OperationSearch(
+                snapshot.operation, on: twin, servers, until: began.advanced(by: allowance),
+                ignoring: settings.ignored ?? [])
             result = try await search.run(only: replay?.plan)
         } catch {
             try Task.checkCancellation()
             result.doubt = (error as? RaceError)?.description ?? "the copy of its data has failed: \(error)"
         }
         spent += began.duration(to: servers.runtime.now)
-        record(result, of: snapshot.operation)
+        races.append(SuiteReport.Race(operation: snapshot.operation, result: result, isSimilar: isSimilar))
         guard spent >= nextProgress else { return SuiteReply(isLate: timeLeft <= .zero) }
         nextProgress = spent + Self.progressInterval
         let findings = Set(races.flatMap(\.result.findings).map(\.cause.identity)).count

@@ -27,7 +27,9 @@ actor TwinSubject: RaceSubject {
                 try await redis.restore()
             } else {
                 let rows = try await database?.changes() ?? []
-                outcome = Outcome(rows: rows + (try await redis.changes()), effects: result.effects ?? [])
+                outcome = Outcome(
+                    rows: rows + (try await redis.changes()) + (result.files ?? []).map(\.row),
+                    effects: SideEffect.distinct(result.effects ?? []), guess: result.guess)
             }
             return PartResult()
         } catch { return PartResult(error: "the copy of its data has failed: \(error)") }
@@ -43,6 +45,8 @@ actor TwinSubject: RaceSubject {
         hasCrashed = true
         await process.crash(caller)
     }
+
+    func loseReply() async { await process.loseReply() }
 
     /// Whether a caller has crashed since the last call of this function.
     func takeCrash() -> Bool { exchange(&hasCrashed, with: false) }

@@ -72,6 +72,7 @@ struct RedisDecoder: WireDecoder {
                 verb: parts.map(\.verb).joined(separator: "; "), keys: parts.flatMap(\.keys),
                 isOpaque: parts.contains(where: \.isOpaque), isRead: parts.allSatisfy(\.isRead),
                 isExclusive: parts.contains(where: \.isExclusive))
+        case "ECHO": return arguments.first.flatMap(Self.effect)
         case _ where Self.unnoticed.contains(name): break
         default:
             let command: WireCommand = plainCommand(name, arguments)
@@ -95,6 +96,15 @@ struct RedisDecoder: WireDecoder {
             keys: keys.map { WireCommand.Key(database: database, name: $0) }, longValues: Set(values.map(Self.word)),
             isOpaque: isScript || RedisKeys.wholeDatabase.contains(name), isRead: RedisKeys.reads.contains(name),
             isExclusive: name == "SET" ? words.dropFirst(3).contains { $0.uppercased() == "NX" } : name == "SETNX")
+    }
+
+    /// A fork sends `ECHO "holdfast-effect KIND TEXT"` before each of its outside effects.
+    private static func effect(_ argument: [UInt8]) -> WireCommand? {
+        let words = String(decoding: argument, as: UTF8.self).split(separator: " ", maxSplits: 2).map(String.init)
+        guard words.count == 3, words[0] == "holdfast-effect", let effect = WireCommand.Effect(rawValue: words[1])
+        else { return nil }
+        let verb = String(words[2].prefix { $0 != " " })
+        return WireCommand(text: words[2], signature: words[2], verb: verb, isRead: effect == .read, effect: effect)
     }
 
     private static func word(_ bytes: [UInt8]) -> String {

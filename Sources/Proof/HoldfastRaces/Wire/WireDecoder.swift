@@ -43,6 +43,13 @@ struct WireRequest: Sendable {
 
 /// A request before which the callers can change places.
 struct WireCommand: Sendable {
+    /// Something outside the servers, which a fork announces so that it is held like a command.
+    enum Effect: String, Sendable {
+        case read, write
+        /// A write whose reply can be lost.
+        case request
+    }
+
     struct Key: Sendable, Hashable {
         let database: Int
         let name: [UInt8]
@@ -68,6 +75,7 @@ struct WireCommand: Sendable {
     var isRead: Bool = false
     /// Whether it creates its Redis key only if there is none, as the acquisition of a lock does.
     var isExclusive: Bool = false
+    var effect: Effect?
 }
 
 struct WireAnswer: Sendable {

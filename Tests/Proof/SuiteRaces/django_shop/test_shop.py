@@ -6,7 +6,7 @@ import fakeredis
 import pytest
 import rq
 from shop import tasks, views
-from shop.models import Account, Invoice, Payment
+from shop.models import Account, Code, Invoice, Payment
 from shop.tasks import renew
 
 
@@ -62,6 +62,52 @@ def test_task_of_rq():
 def test_task_of_a_scheduler():
     renew()
     assert Account.objects.get().cents == -10
+
+
+def test_django_credits():
+    tasks.credit.enqueue("ann@example.com")
+    assert Account.objects.get().cents == 5
+
+
+@pytest.mark.parametrize("way", ["mass", "http"])
+def test_reminder(client, way):
+    client.post(f"/remind/{way}")
+
+
+def test_visit(client):
+    client.post("/visit")
+
+
+@pytest.mark.parametrize("cents", [10, 20, 100])
+def test_limit_of_the_balance(client, cents):
+    Account.objects.update(cents=100)
+    assert client.post(f"/withdraw/{cents}").status_code == 200
+
+
+def test_limit_of_claims(client):
+    Invoice.objects.create(number="8")
+    assert [client.post(f"/claim/{number}").status_code for number in (7, 8)] == [200, 200]
+    Invoice.objects.create(number="9")
+    assert client.post("/claim/9").status_code == 409
+
+
+@pytest.mark.parametrize("path", ["/log-in", "/withdraw-code"])
+def test_limit_of_a_code(client, path):
+    Code.objects.create(text="123456")
+    assert client.post(path).status_code == 200
+
+
+def test_audit(client):
+    client.post("/audit")
+
+
+@pytest.fixture
+def visited(account, client):
+    client.post("/visit")
+
+
+def test_unraced(visited, client):
+    assert client.post("/fail").status_code == 500
 
 
 def test_fake_redis(client):

@@ -131,6 +131,65 @@ def test_a_baseline_fails_only_on_a_new_finding_and_names_those_that_are_gone(dj
     assert "the value at findings/1/fault is wrong" in django.race("request_pay", status=4)
 
 
+def test_the_gate_knows_a_finding_by_its_columns(django):
+    assert re.search(r"views.py:\d+, in visit: account.save", django.race("visit", "--races-accept", status=0))
+    views = django.folder / "shop/views.py"
+    views.write_text(views.read_text().replace("def visit(", "def count(").replace('"visit", visit', '"visit", count'))
+    assert "No new finding, and 1 known" in django.race("test_visit", status=0)
+    assert "shop_account.cents is 10" in django.race("test_visit or request_deposit")
+    assert "shop_account.cents is 5" in django.race("test_visit", SHOP_BONUS="5")
+
+
+def test_a_baseline_of_0_7_0_keeps_its_findings_and_is_made_exact(django):
+    baseline = django.folder / "races-baseline.json"
+    entry = {"harm": "wrong-data", "subject": "shop_account", "function": "shop/models.py:save"}
+    baseline.write_text(
+        json.dumps({"findings": [entry | {"operation": "POST old", "test": "test_shop.py::test_visit"}]})
+    )
+    assert "No new finding, and 2 known" in django.race("test_visit or request_deposit", "--races-accept", status=0)
+    damages = [entry["damage"] for entry in json.loads(baseline.read_text())["findings"]]
+    assert sorted(damages) == [["shop_account.cents"], ["shop_account.visits"]]
+
+
+def test_limits_are_found_with_two_calls_with_answers_and_in_a_similar_call(django):
+    output = django.race("limit")
+    assert titles(output) == [
+        "Data is lost or wrong: shop_account",
+        "Data is lost or wrong: shop_invoice",
+        "Two calls succeed where only one may: shop_code",
+    ]
+    assert "balance[100]" in output and "in      POST shop.views.log_in\n" in output
+    replay = django.run(*shlex.split(re.findall(r"replay +pytest (.*)", output)[1]), status=1)
+    assert "(calls 2 and 3 of its test)" in replay and "in 1 interleaving " in replay
+    assert "No new finding" in django.race("limit", status=0, REPAIRED="1")
+
+
+def test_all_mails_and_unmocked_requests_are_effects(django):
+    with counting(listener := socket.create_server(("127.0.0.1", 0))) as calls:
+        output = django.race("reminder", SHOP_LISTENER=str(listener.getsockname()[1]))
+    assert titles(output) == ["An effect is repeated: POST to 127.0.0.1", "An effect is repeated: mail"]
+    assert len(calls) == 1
+
+
+def test_a_task_of_django_is_crashed(django):
+    assert titles(django.race("django_credits")) == ["Data is lost or wrong after a crash: shop_account"]
+
+
+def test_a_long_story_shows_the_commands_that_conflict(django):
+    output = django.race("audit")
+    assert output.count("│") < 30 and output.count('UPDATE "shop_account"') == 2 and "shop_invoice" not in output
+
+
+def test_all_calls_that_write_and_are_not_raced_are_counted(django):
+    output = django.race("unraced")
+    assert "1 race: a fixture makes the call" in output and "1 race: it fails in its test" in output
+
+
+def test_a_suite_for_the_runner_of_django_is_told_what_it_needs(django):
+    (django.folder / "manage.py").write_text('os.environ.setdefault("DJANGO_SETTINGS_MODULE", "site.settings")')
+    assert "pytest --races --ds site.settings -o python_files=" in django.race("nothing", status=5)
+
+
 def test_what_the_budget_has_left_out_is_counted_and_is_not_new_later(django):
     output = django.race("request_pay or request_bill", "--races-budget", "0.001")
     assert "2 races: the time budget was used up" in output and "No verdict" in output
@@ -191,7 +250,7 @@ def test_no_call_and_no_write_of_a_race_gets_out(django, tmp_path_factory):
     assert [call[-5:] for call in network_calls] == [b"\npaid", b"", b"paid\n"] and len(network_calls[2]) == 5
     assert len(local_calls) == 1 and store.get("reports") == b"1"
     assert (django.folder / "program.log").read_text() == "paid\n"
-    for reason in ("service at 127.0.0.1", f"service at {path}", "starts a program", "file of SQLite", "has died"):
+    for reason in (f"service at {path}", "file of SQLite", "has died"):
         assert reason in output
 
 

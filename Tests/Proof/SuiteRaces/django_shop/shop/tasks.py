@@ -1,6 +1,8 @@
 import celery
+import django_tasks
 from django.conf import settings
 from django.db import transaction
+from django.db.models import F
 from django.dispatch import Signal
 
 from .models import Account, Invoice, Payment
@@ -17,6 +19,11 @@ def book(number):
             Payment.objects.get_or_create(invoice=Invoice.objects.select_for_update().get(number=number))
     elif store.sadd("booked", number):
         Payment.objects.create(invoice=Invoice.objects.get(number=number))
+
+
+@django_tasks.task
+def credit(address):
+    Account.objects.filter(address=address).update(cents=F("cents") + 5)
 
 
 def close_account(address):

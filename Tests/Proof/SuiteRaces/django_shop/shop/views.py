@@ -9,13 +9,14 @@ import urllib.request
 import psycopg
 import redis
 from django.conf import settings
-from django.core.mail import send_mail
+from django.core.mail import send_mail, send_mass_mail
 from django.db import connection, transaction
 from django.db.models import F
 from django.http import HttpResponse
+from django.shortcuts import get_object_or_404
 from django.urls import path
 
-from .models import Account, Invoice, Payment
+from .models import Account, Code, Invoice, Payment
 
 store = redis.Redis.from_url(settings.REDIS_URL)
 
@@ -49,12 +50,73 @@ def deposit(request, cents=10):
     return HttpResponse()
 
 
-def remind(request):
+def visit(request):
+    account = Account.objects.get()
+    account.visits += 1
+    # A later release of the shop also pays for each visit.
+    account.cents += int(os.environ.get("SHOP_BONUS", "0"))
+    account.save(update_fields=["visits", "cents"])
+    return HttpResponse()
+
+
+def withdraw(request, cents):
+    covered = Account.objects.filter(cents__gte=cents)
+    if not covered.exists():
+        return HttpResponse(status=402)
+    is_paid = (covered if settings.REPAIRED else Account.objects).update(cents=F("cents") - cents)
+    return HttpResponse(status=200 if is_paid else 402)
+
+
+@transaction.atomic
+def claim(request, number):
+    """A clerk may work on two invoices."""
+    if settings.REPAIRED:
+        connection.cursor().execute("SELECT pg_advisory_xact_lock(2)")
+    if Invoice.objects.filter(clerk="ann").count() >= 2:
+        return HttpResponse(status=409)
+    return HttpResponse(status=200 if Invoice.objects.filter(number=number, clerk="").update(clerk="ann") else 404)
+
+
+def log_in(request):
+    if (code := Code.objects.first()) is None:
+        return HttpResponse(status=403)
+    is_used = code.delete()[0] > 0
+    return HttpResponse(status=200 if is_used or not settings.REPAIRED else 403)
+
+
+def withdraw_code(request):
+    get_object_or_404(Code).delete()
+    return HttpResponse()
+
+
+def audit(request):
+    """Its race is hidden among many statements."""
+    account = Account.objects.get()
+    for number in range(40):
+        with transaction.atomic():
+            Invoice.objects.filter(number=str(number)).update(clerk="auditor")
+    account.visits += 1
+    account.save(update_fields=["visits"])
+    return HttpResponse()
+
+
+def fail(request):
+    Account.objects.update(visits=1)
+    return HttpResponse(status=500)
+
+
+def remind(request, way="one"):
     waiting = Account.objects.filter(is_reminded=False)
     if settings.REPAIRED or waiting.exists():
         is_claimed = waiting.update(is_reminded=True)
         if is_claimed or not settings.REPAIRED:
-            send_mail("Please pay", "", "shop@example.com", ["ann@example.com"])
+            message = ("Please pay", "", "shop@example.com", ["ann@example.com"])
+            if way == "http":
+                urllib.request.urlopen(f"http://127.0.0.1:{os.environ['SHOP_LISTENER']}/", b"paid", timeout=60).close()
+            elif way == "mass":
+                send_mass_mail([message])
+            else:
+                send_mail(*message)
     return HttpResponse()
 
 
@@ -121,6 +183,14 @@ urlpatterns = [
     path("deposit", deposit),
     path("tip", deposit, {"cents": 1}, name="tip"),
     path("remind", remind),
+    path("remind/<way>", remind, name="remind-in-a-way"),
+    path("visit", visit),
+    path("withdraw/<int:cents>", withdraw),
+    path("claim/<number>", claim),
+    path("log-in", log_in),
+    path("withdraw-code", withdraw_code),
+    path("audit", audit),
+    path("fail", fail),
     path("bill/<number>", bill),
     path("reward", reward),
 ]

@@ -34,7 +34,7 @@ CARRIERS: re.Pattern[str] = re.compile(
 )
 
 
-class _Stopped(BaseException):
+class Stopped(BaseException):
     """It ends a caller that has crashed or was given up. No handler of the application takes it for a failure."""
 
 
@@ -91,10 +91,10 @@ class Caller:
             self._loop.call_soon_threadsafe(task.cancel)
         elif self._is_calling:
             thread = ctypes.c_ulong(self._thread.ident or 0)
-            ctypes.pythonapi.PyThreadState_SetAsyncExc(thread, ctypes.py_object(_Stopped))
+            ctypes.pythonapi.PyThreadState_SetAsyncExc(thread, ctypes.py_object(Stopped))
 
     def _work(self) -> None:
-        with contextlib.suppress(_Stopped):
+        with contextlib.suppress(Stopped):
             while (call := self._calls.get()) is not None:
                 function, outcome = call
                 try:

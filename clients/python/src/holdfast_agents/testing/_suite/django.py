@@ -9,8 +9,9 @@ from collections.abc import Callable
 from typing import Any
 
 from .arguments import fresh
+from .copies import address_of
 from .patching import installed, wrap
-from .recorder import Recorder, address_of
+from .recorder import Recorder
 from .replay import Setting
 
 
@@ -23,18 +24,22 @@ def attach(recorder: Recorder) -> None:
         if not recorder.records("request"):
             return handle(handler, environ)
         body: bytes = environ["wsgi.input"].read()
+        # The handler of Django REST framework has the user that a test has logged in.
+        state: dict[str, Any] = dict(vars(handler))
 
         def repeat() -> Any:
-            # The handler of Django REST framework has the user that a test has logged in.
             own: Any = copy.copy(handler)
-            vars(own).update(fresh(vars(handler)))
+            vars(own).update(fresh(state))
             return handle(own, environ | {"wsgi.input": client.FakePayload(body)})
 
         with recorder.operation("request", None, repeat) as recording:
             response: Any = handle(handler, environ | {"wsgi.input": client.FakePayload(body)})
-            if (match := response.wsgi_request.resolver_match) is not None and response.status_code < 500:
+            if (match := response.wsgi_request.resolver_match) is not None:
                 recording.name = f"{environ['REQUEST_METHOD']} {match.view_name}"
+                recording.has_failed = response.status_code >= 500
                 recording.answer = str(response.status_code)
+                texts: list[Any] = [value for value in environ.values() if isinstance(value, str)]
+                recording.input = hash((body, *texts, id(state.get("_force_user"))))
             return response
 
     def command(execute: Callable[..., Any], called: Any, /, *arguments: Any, **options: Any) -> Any:
@@ -73,11 +78,6 @@ def _prepare(recorder: Recorder, setting: Setting) -> None:
     # The test client would keep a copy of each template's context.
     installed("django.test.signals").template_rendered.receivers = []
 
-    def mail(send: Callable[..., Any], message: Any, *arguments: Any, **named: Any) -> Any:
-        # Most projects send all mails through one module, whose line would make one finding of all their races.
-        setting.effects.add("mail", helpers="mail")
-        return send(message, *arguments, **named)
-
     def signal(send: Callable[..., Any], *arguments: Any, **named: Any) -> Any:
         sender: Any = sys._getframe(2).f_code
         # Django's own signals only accompany writes, which are compared anyway.
@@ -85,8 +85,8 @@ def _prepare(recorder: Recorder, setting: Setting) -> None:
             setting.effects.add(f"signal of {sender.co_name}")
         return send(*arguments, **named)
 
-    wrap(installed("django.core.mail").EmailMessage, "send", mail)
-    for name in ("send", "send_robust"):
+    # A job has its real receivers, whose effects count by themselves.
+    for name in () if recorder.is_job else ("send", "send_robust"):
         wrap(installed("django.dispatch").Signal, name, signal)
     memory: Any = installed("django.core.cache.backends.locmem")
     saved: list[tuple[Any, Any]] = [(store, copy.deepcopy(store)) for store in (memory._caches, memory._expire_info)]

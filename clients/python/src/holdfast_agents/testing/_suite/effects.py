@@ -1,69 +1,73 @@
-"""Counts what an operation does besides its writes, and rewinds what it keeps in memory."""
+"""Counts what an operation does besides its writes, and makes a step of the race of each such effect."""
 
 from __future__ import annotations
 
-import copy
-import itertools
-import sys
-from collections.abc import Callable, Iterator
-from typing import Any
-from unittest import mock
-from urllib.parse import urlsplit
+import _socket
+import os
+from collections.abc import Callable
+from typing import Literal, TypeVar
 
-from .._race_callers import current_part
+from .._race_callers import Stopped, current_part
 from .._race_host import Message
-from .patching import wrap
 from .sites import Project
 
-
-class _Script(Iterator[Any]):
-    """A mock's list of side effects, which each call of the operation gets from the same place."""
-
-    def __init__(self, rest: Iterator[Any]) -> None:
-        self._rest: Iterator[Any] = itertools.tee(rest)[0]
-        self.positions: dict[str, Iterator[Any]] = {}
-
-    def __next__(self) -> Any:
-        return next(self.positions.setdefault(current_part.get(), copy.copy(self._rest)))
+T = TypeVar("T")
 
 
 class Effects:
-    """It changes classes of the process for good, so only a fork may make one."""
+    """It lives in a fork. `locate` notes the line at which the present caller is about to wait."""
 
-    def __init__(self, project: Project, objects: list[Any]) -> None:
+    def __init__(self, project: Project, directory: str, locate: Callable[[], None]) -> None:
+        self.project: Project = project
         self.seen: list[Message] = []
-        self._project: Project = project
-        self._scripts: list[_Script] = []
-        libraries: list[Any] = [mock, *filter(None, [sys.modules.get("mock.mock")])]
-        mock_classes: tuple[type, ...] = tuple(library.NonCallableMock for library in libraries)
-        for one in objects:
-            if issubclass(type(one), mock_classes) and isinstance(vars(one).get("_mock_side_effect"), Iterator):
-                self._scripts.append(_Script(one.side_effect))
-                one.side_effect = self._scripts[-1]
-        for library in libraries:
-            wrap(library.CallableMixin, "__call__", self._call_mock)
-        # Libraries such as responses and respx answer below these, without a mock.
-        if requests := sys.modules.get("requests"):
-            wrap(requests.Session, "send", self._send)
-        if httpx := sys.modules.get("httpx"):
-            wrap(httpx.Client, "send", self._send)
-            wrap(httpx.AsyncClient, "send", self._send)
+        self.crashed: set[str] = set()
+        """The callers that have crashed and are still unwinding. They must have no further effect."""
+        self.loses_reply: bool = False
+        """Whether the request that waits for its turn is to have its effect, and get no reply."""
+        self._proxy: str = os.path.join(directory, "redis")
+        self._locate: Callable[[], None] = locate
+        self._steps: dict[str, int] = {}
 
-    def add(self, name: str, helpers: str | None = None) -> None:
-        self.seen.append({"name": name, "site": self._project.present_site(helpers)})
+    def reset(self) -> None:
+        self.seen.clear()
+        self.crashed.clear()
+        self.loses_reply = False
 
-    def rewind_scripts(self) -> None:
-        for script in self._scripts:
-            script.positions.pop(current_part.get(), None)
+    def check_alive(self) -> None:
+        if current_part.get() in self.crashed:
+            raise Stopped
 
-    def _call_mock(self, call: Callable[..., Any], called: Any, /, *arguments: Any, **named: Any) -> Any:
-        name: str = called._extract_mock_name()
-        # A mock without arguments stands for a clock or a setting. A class or a special method has no effect by itself.
-        if (arguments or named) and "__" not in name and not name.rpartition(".")[2][:1].isupper():
-            self.add(f"call of the mock {name}")
-        return call(called, *arguments, **named)
+    def step(self, kind: Literal["read", "write", "request"], text: str) -> bool:
+        """Wait until the host lets the caller go on, as it does for a command. Return False if the reply is lost."""
+        self.check_alive()
+        self._locate()
+        self._steps[current_part.get()] = self._steps.get(current_part.get(), 0) + 1
+        argument: bytes = f"holdfast-effect {kind} {text[:200]}".encode(errors="replace")
+        # A test may have replaced the class in the module `socket`.
+        connection = _socket.socket(_socket.AF_UNIX)
+        try:
+            connection.settimeout(None)
+            connection.connect(self._proxy)
+            connection.sendall(b"*2\r\n$4\r\nECHO\r\n$%d\r\n%b\r\n" % (len(argument), argument))
+            is_alive: bool = bool(connection.recv(4096))
+        except OSError:
+            is_alive = False
+        finally:
+            connection.close()
+        if not is_alive:
+            raise Stopped
+        is_lost, self.loses_reply = self.loses_reply, False
+        return not is_lost
 
-    def _send(self, send: Callable[..., Any], client: Any, request: Any, /, **options: Any) -> Any:
-        if request.method not in ("GET", "HEAD", "OPTIONS"):
-            self.add(f"{request.method} to {urlsplit(str(request.url)).hostname}")
-        return send(client, request, **options)
+    def add(self, name: str, *, key: str | None = None, content: str = "", helpers: str | None = None) -> None:
+        """Effects with one name and one key count once. `helpers` is that of `Project.present_site`."""
+        self.check_alive()
+        self.seen.append({"name": name, "key": key, "content": content, "site": self.project.present_site(helpers)})
+
+    def unless_counted(self, call: Callable[[], T], count: Callable[[], None]) -> T:
+        """Call `count` after `call`, unless a lower layer has made a step of that call already."""
+        before: int | None = self._steps.get(current_part.get())
+        result: T = call()
+        if self._steps.get(current_part.get()) == before:
+            count()
+        return result

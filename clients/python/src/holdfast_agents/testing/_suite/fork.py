@@ -31,10 +31,12 @@ class Channel:
                 rest = rest[write(self.descriptors[1], rest) :]
 
     def __iter__(self) -> Iterator[Message]:
-        rest: bytes = b""
+        rest = bytearray()
         while chunk := read(self.descriptors[0], 65_536):
-            *lines, rest = (rest + chunk).split(b"\n")
-            yield from map(json.loads, lines)
+            rest += chunk
+            if b"\n" in chunk:
+                *lines, rest = rest.split(b"\n")
+                yield from map(json.loads, lines)
 
     def close(self) -> None:
         for descriptor in self.descriptors:
@@ -68,8 +70,8 @@ class Fork:
                 _exit(0)
         inner.close()
 
-    def race(self, host: RaceHost, twins: Message, snapshot: Message) -> Message:
-        """Pass the host's questions on until it has its result. This process stands in if the fork dies."""
+    def race(self, host: RaceHost, twins: Message, races: list[tuple[Message, Message]]) -> Iterator[Message]:
+        """Pass the host's questions on, and yield its result for each race. This process stands in if the fork dies."""
         unanswered: set[int] = set()
         has_ended = threading.Event()
         changing = threading.Lock()
@@ -88,20 +90,24 @@ class Fork:
         relay = threading.Thread(target=pass_answers, daemon=True)
         relay.start()
         try:
-            with contextlib.suppress(BrokenPipeError):
-                self._channel.send(twins)
-            host.send(suite={"race": snapshot})
-            while "id" in (message := host.receive()):
-                with changing:
-                    unanswered.add(message["id"])
-                    if has_ended.is_set():
-                        host.send(id=message["id"], result=death)
-                with contextlib.suppress(BrokenPipeError):
-                    self._channel.send(message)
-            return message
+            self._tell(twins)
+            for order, snapshot in races:
+                self._tell(order)
+                host.send(suite={"race": snapshot})
+                while "id" in (message := host.receive()):
+                    with changing:
+                        unanswered.add(message["id"])
+                        if has_ended.is_set():
+                            host.send(id=message["id"], result=death)
+                    self._tell(message)
+                yield message
         finally:
             kill(self._process, signal.SIGKILL)
             relay.join()
+
+    def _tell(self, message: Message) -> None:
+        with contextlib.suppress(BrokenPipeError):
+            self._channel.send(message)
 
     def discard(self) -> None:
         # A test that waits for any child may have reaped it.

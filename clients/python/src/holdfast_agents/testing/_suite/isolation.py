@@ -29,6 +29,43 @@ _SECCOMP_MODE_FILTER: int = 2
 _PROGRAM_EVENTS: frozenset[str] = frozenset(
     {"os.exec", "os.fork", "os.forkpty", "os.posix_spawn", "os.system", "subprocess.Popen"}
 )
+WRITING_FLAGS: int = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
+# For each audit event that changes files: the places of its paths among the arguments, each with that of its folder.
+_FILE_EVENTS: dict[str, list[tuple[int, int | None]]] = {
+    "open": [(0, None)],
+    "os.link": [(1, 3)],
+    "os.mkdir": [(0, 2)],
+    "os.remove": [(0, 1)],
+    "os.rename": [(0, 2), (1, 3)],
+    "os.rmdir": [(0, 1)],
+    "os.symlink": [(1, 2)],
+    "os.truncate": [(0, None)],
+}
+
+
+def absolute(path: Any, folder: int | None) -> str:
+    """`folder` is the descriptor that the functions of `os` take as `dir_fd`."""
+    base: str = "" if folder is None or folder < 0 else os.readlink(f"/proc/self/fd/{folder}")
+    return os.path.abspath(os.path.join(base, os.fsdecode(path)))
+
+
+def is_device(path: str) -> bool:
+    return path.startswith(("/dev/", "/proc/")) and not path.startswith("/dev/shm/")
+
+
+def written_paths(event: str, arguments: tuple[Any, ...]) -> list[str]:
+    """Return the files that the call behind an audit event is about to change."""
+    if event not in _FILE_EVENTS or (event == "open" and not arguments[2] & WRITING_FLAGS):
+        return []
+    # `open` tells its event also if an opener makes the call, which then tells its own.
+    if event == "open" and arguments[1] is not None and os.path.isdir(arguments[0]):
+        return []
+    paths: list[str] = [
+        absolute(arguments[path], None if folder is None else arguments[folder])
+        for path, folder in _FILE_EVENTS[event]
+        if not isinstance(arguments[path], int)
+    ]
+    return [path for path in paths if not is_device(path)]
 
 
 def cut_inherited_files(kept: set[int]) -> None:
@@ -81,23 +118,26 @@ def forbid_network() -> None:
         raise OSError(ctypes.get_errno(), "the kernel does not let seccomp close the network")
 
 
-def refuse_outside_calls(directory: str, note: Callable[[str], None]) -> None:
+def refuse_outside_calls(directory: str, note: Callable[[str], object]) -> None:
     """Refuse what the kernel still allows, and tell `note` what the operation has tried and what to change."""
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
         if (attempt := _outside_call(event, arguments, directory)) is not None:
             note(attempt)
-            raise PermissionError(errno.EACCES, f"pytest --races has stopped this: {attempt}")
+            raise PermissionError(errno.EACCES, f"Holdfast has stopped this: {attempt}")
 
     sys.addaudithook(audit)
 
 
 def _outside_call(event: str, arguments: tuple[Any, ...], directory: str) -> str | None:
-    advice: str = "which no mock catches. Mock that call in its test"
+    advice: str = "which Holdfast cannot replay. Mock that call"
+    for written in written_paths(event, arguments):
+        if not written.startswith(directory + os.sep):
+            return f"it writes {written} past Python's `open` and `os`, {advice}"
     if event in _PROGRAM_EVENTS:
         return f"it starts a program, {advice}"
     if event == "sqlite3.connect" and arguments[0] != ":memory:":
-        return "it opens a file of SQLite. Run the tests on PostgreSQL"
+        return "it opens a file of SQLite. Let it use PostgreSQL"
     # Datagrams carry metrics, whose clients ignore the kernel's refusal.
     if event == "socket.getaddrinfo" and arguments[3] != socket.SOCK_DGRAM:
         return f"it calls an outside service at {arguments[0]}, {advice}"

@@ -6,6 +6,7 @@ import functools
 import importlib
 import inspect
 from collections.abc import Callable
+from types import BuiltinFunctionType, FunctionType, ModuleType
 from typing import Any
 
 from .._race_callers import current_part
@@ -40,6 +41,19 @@ def wrap(owner: Any, name: str, around: Callable[..., Any]) -> None:
     setattr(owner, name, functools.wraps(original)(async_wrapper if inspect.iscoroutinefunction(original) else wrapper))
 
 
+def rebind(objects: list[Any], replacements: dict[Any, Any]) -> None:
+    """Replace functions in all modules and default arguments, also where they were imported by name."""
+
+    def replaced(value: Any) -> Any:
+        return replacements.get(value, value) if type(value) in (BuiltinFunctionType, FunctionType) else value
+
+    for one in objects:
+        if type(one) is ModuleType:
+            vars(one).update({name: new for name, old in list(vars(one).items()) if (new := replaced(old)) is not old})
+        elif type(one) is FunctionType and one.__defaults__:
+            one.__defaults__ = tuple(map(replaced, one.__defaults__))
+
+
 def give_each_caller_its_own(shared: Any, make: Callable[[], Any]) -> dict[str, Any]:
     """Turn an object to which the application has references into a stand-in for one object of each caller.
 
@@ -57,5 +71,9 @@ def give_each_caller_its_own(shared: Any, make: Callable[[], Any]) -> dict[str, 
         "__getattribute__": lambda _, name: getattr(target(), name),
         "__setattr__": lambda _, name, value: setattr(target(), name, value),
     }
+    # `with` looks for these in the class.
+    if hasattr(type(shared), "__enter__"):
+        members["__enter__"] = lambda _: target().__enter__()
+        members["__exit__"] = lambda _, *error: target().__exit__(*error)
     shared.__class__ = type(type(shared).__name__, (type(shared),), members)
     return own

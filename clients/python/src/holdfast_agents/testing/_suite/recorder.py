@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import json
+import pickle
 import re
 import threading
 from collections.abc import Callable, Iterator
@@ -14,67 +14,77 @@ from typing import Any
 
 from ...errors import Invalid
 from .._race_host import Message, RaceHost
+from .copies import Obstacle, Query, Rows, query_through, read_keys, redis_server, variables_of
 from .fork import Channel, Fork
-from .replay import Replay, Setting
+from .replay import Call, Replay, Setting
 from .sites import Project
+from .tape import Tape
 
-_MOST_ROWS: int = 20_000
-_MOST_BYTES: int = 8_000_000
 _MOST_COMMANDS: int = 1000
-_TOO_LARGE: str = f"its test has more than {_MOST_ROWS} rows or Redis keys, or more than 8 MB. Test it with less data"
 # Other statements, such as SET TRANSACTION, may have to come before any query.
 _DATA_STATEMENT: re.Pattern[str] = re.compile(
     r"(\s|\(|/\*.*?\*/|--[^\n]*\n)*(SELECT|INSERT|UPDATE|DELETE|WITH|MERGE|CALL|TRUNCATE)", re.I | re.S
 )
-# It returns a digest of the schema, and the query for all rows.
-_CATALOG: str = """
-SELECT md5(string_agg(concat(nspname, relname, relnatts), ',' ORDER BY nspname, relname)),
-    string_agg(format('SELECT %1$L::text, ROW(t.*)::text FROM ONLY %1$s t', format('%I.%I', nspname, relname)),
-        ' UNION ALL ') FILTER (WHERE relkind = 'r' AND has_table_privilege(class.oid, 'SELECT')
-            AND has_schema_privilege(space.oid, 'USAGE'))
-FROM pg_class class JOIN pg_namespace space ON space.oid = relnamespace
-WHERE nspname !~ '^pg_' AND nspname <> 'information_schema' AND NOT EXISTS (
-    SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = class.oid AND deptype = 'e')
-"""
+_INSERT: re.Pattern[str] = re.compile(r"\bINSERT\b", re.I)
 
 
-@dataclass
+@dataclass(eq=False)
 class Recording:
-    """One call of an operation. Its adapter sets the name, and the answer of a request."""
+    """One call of an operation. Its adapter sets the name, and the input and the answer of a request."""
 
     kind: str
     number: int
     name: str | None
+    repeat: Callable[[], object]
     fork: Fork | None = None
+    input: int | None = None
+    """Two calls with the same value are one request."""
     answer: str | None = None
+    has_failed: bool = False
     obstacle: str | None = None
     statements: list[str] = field(default_factory=list)
     redis_commands: list[str] = field(default_factory=list)
     database: dict[str, str] | None = None
-    schema: int | None = None
-    rows: str = "{}"
+    rows: Rows | None = None
+    query: Query | None = None
+    inserted: set[tuple[str, str]] = field(default_factory=set)
+    """The tables and keys of the rows that the call has made."""
     redis_server: object = None
     keys: dict[int, list[Message]] = field(default_factory=dict)
+    tape: Tape = field(default_factory=Tape)
 
     @property
     def needs_data(self) -> bool:
         return self.fork is not None and self.obstacle is None
 
 
+@dataclass
+class Chosen:
+    """A fork with its races. Each race has a message for the fork, and a snapshot for the host."""
+
+    fork: Fork
+    races: list[tuple[Message, Message]]
+    is_similar: bool
+
+
 class Recorder:
-    def __init__(self, host: RaceHost, project: Project) -> None:
+    def __init__(self, host: RaceHost, project: Project, *, is_job: bool = False) -> None:
         self.project: Project = project
+        self.is_job: bool = is_job
+        """Whether the only operation is the example call of `holdfast verify job`."""
         self.adapters: list[Callable[[Setting], None]] = []
-        """They prepare a fork for its race."""
+        """They prepare a fork for its races."""
         self.is_late: bool = False
         self._host: RaceHost = host
         self._process: int = getpid()
         self._asking = threading.Lock()
         self._is_copying = threading.local()
         self._test: Message | None = None
-        self._count: int = 0
+        self._obstacle: str | None = None
+        self._recordings: list[Recording] = []
         self._active: list[Recording] = []
-        self._chosen: list[tuple[Fork, Message]] = []
+        self._other_tapes: list[Tape] = []
+        self._chosen: list[tuple[Recording, Message, list[Message]]] = []
         self._schemas: dict[str, int] = {}
         self._replay: Replay | None = None
 
@@ -84,49 +94,83 @@ class Recorder:
             return reply_of(self._host.receive())
 
     @contextlib.contextmanager
-    def test(self, name: str, command: str) -> Iterator[None]:
+    def test(self, name: str, command: str, *, obstacle: str | None = None) -> Iterator[None]:
+        """With an obstacle, the operations in the block are only counted."""
         self._test = {"test": name, "command": command}
-        self._count = 0
+        self._obstacle = obstacle
+        self._recordings = []
         try:
             yield
         finally:
             self._test = None
 
-    def take_chosen(self) -> tuple[Fork, Message] | None:
-        """Return the next fork with its snapshot. The caller must discard it."""
-        return self._chosen.pop(0) if self._chosen else None
+    def take_chosen(self) -> list[Chosen]:
+        """Call it after each test. The caller must discard the forks."""
+        chosen, self._chosen = self._chosen, []
+        return [
+            Chosen(
+                recording.fork,
+                [self._race(recording, operation, choice) for choice in choices],
+                all(choice["isSimilar"] for choice in choices),
+            )
+            for recording, operation, choices in chosen
+            if recording.fork is not None
+        ]
 
     def records(self, kind: str, name: str | None = None) -> bool:
         """Within another operation only a queue's task counts, because it runs by itself in production."""
-        if self._test is None or getpid() != self._process:
+        if self._test is None or getpid() != self._process or self.is_job:
             return False
         return not self._active or (kind == "queuedTask" and all(outer.name != name for outer in self._active))
 
     @contextlib.contextmanager
     def operation(self, kind: str, name: str | None, repeat: Callable[[], object]) -> Iterator[Recording]:
-        """Record the call in the block. One that fails, or is left without a name, is not offered to the host."""
-        self._count += 1
-        recording = Recording(kind, self._count, name)
+        """Record the call in the block. One that is left without a name is not offered to the host."""
+        recording = Recording(kind, len(self._recordings) + 1, name, repeat, obstacle=self._obstacle)
+        self._recordings.append(recording)
         test: Message = self._test or {}
         try:
-            recording.fork = None if self.is_late else Fork(lambda channel: self._serve(channel, repeat))
+            recording.fork = None if self.is_late or recording.obstacle else Fork(self._serve)
         except OSError as error:
             recording.obstacle = f"the test's process could not be forked: {error}"
         self._active.append(recording)
         is_kept: bool = False
         try:
-            yield recording
+            try:
+                yield recording
+            except Exception:
+                recording.name = recording.name or f"a {kind}"
+                recording.has_failed = True
+                self._offer(recording, test)
+                raise
             is_kept = recording.name is not None and self._offer(recording, test)
         finally:
-            self._active = [other for other in self._active if other is not recording]
+            self._active.remove(recording)
+            recording.query = None
             if recording.fork is not None and not is_kept:
                 recording.fork.discard()
+
+    def recordings(self) -> list[Recording]:
+        """Return the calls that are running, unless the recorder itself is at work."""
+        return [] if not self._active or getpid() != self._process or vars(self._is_copying) else list(self._active)
+
+    def tapes(self) -> list[Tape]:
+        return self._other_tapes or [recording.tape for recording in self.recordings()]
+
+    @contextlib.contextmanager
+    def taping(self) -> Iterator[Tape]:
+        """Keep the outside calls of the block apart from those of the operations."""
+        self._other_tapes = [Tape()]
+        try:
+            yield self._other_tapes[0]
+        finally:
+            self._other_tapes = []
 
     def note_step(self) -> list[Recording]:
         """Call it before a command goes to a server. It returns the recordings to which the command belongs."""
         if self._replay is not None:
             self._replay.note_command()
-        return [] if getpid() != self._process or vars(self._is_copying) else list(self._active)
+        return self.recordings()
 
     def note_statement(self, sql: str, vendor: str, connection: Callable[[], tuple[Any, dict[str, Any]]]) -> None:
         """`connection` returns the connection of the DB-API, and its address as `address_of` does."""
@@ -136,12 +180,13 @@ class Recorder:
             if vendor != "postgresql":
                 name: str = "SQLite" if vendor == "sqlite" else vendor
                 recording.obstacle = (
-                    f"its database is {name}, and races need the locks of PostgreSQL. Let the tests' settings name a "
+                    f"its database is {name}, and races need the locks of PostgreSQL. Let its settings name a "
                     "PostgreSQL server"
                 )
-            elif recording.needs_data and _DATA_STATEMENT.match(sql):
-                with self._copying(recording):
-                    self._copy_rows(recording, *connection())
+            elif recording.needs_data and not self.is_job and _DATA_STATEMENT.match(sql):
+                with self.copying(recording):
+                    opened, address = connection()
+                    self.copy_rows(recording, address, query_through(opened))
 
     def note_redis_commands(self, names: list[str], connection: Any, package: Any) -> None:
         for recording in self.note_step():
@@ -151,79 +196,106 @@ class Recorder:
                     "it uses fakeredis, whose commands reach no server. Let the tests connect to a Redis server"
                 )
             elif recording.needs_data:
-                with self._copying(recording):
-                    _copy_keys(recording, connection, package)
+                with self.copying(recording):
+                    if recording.redis_server not in (None, server := redis_server(connection)):
+                        raise Obstacle(
+                            "it uses several Redis servers. Test it with holdfast_race, which has nodes for a Redlock"
+                        )
+                    recording.redis_server = server
+                    if (database := int(connection.db or 0)) not in recording.keys:
+                        recording.keys[database] = read_keys(connection, package)
 
     @contextlib.contextmanager
-    def _copying(self, recording: Recording) -> Iterator[None]:
+    def copying(self, recording: Recording) -> Iterator[None]:
+        """What the block does belongs to no operation, and its failure only keeps this one from being raced."""
         self._is_copying.now = True
         try:
             yield
+        except Obstacle as obstacle:
+            recording.obstacle = str(obstacle)
         except Exception as error:  # The test must go on as it would without the flag.
             recording.obstacle = f"its data could not be copied: {type(error).__name__}: {error}"[:300]
         finally:
             del self._is_copying.now
 
-    def _copy_rows(self, recording: Recording, connection: Any, address: dict[str, Any]) -> None:
-        """Only the operation's own connection sees the rows of the test's open transaction."""
-        variables: dict[str, str] = {f"PG{name.upper()}": str(value) for name, value in address.items() if value}
-        if recording.database is not None:
-            if recording.database != variables:
-                recording.obstacle = "it uses two databases of PostgreSQL, and the copy has only one"
-            return
-        recording.database = variables
-        with contextlib.closing(connection.cursor()) as cursor:
-            cursor.execute(_CATALOG)
-            digest, query = cursor.fetchone()
-            cursor.execute(f"{query or 'SELECT 1, 1 WHERE false'} LIMIT {_MOST_ROWS + 1}")
-            rows: list[tuple[str, str]] = cursor.fetchall()
-        tables: dict[str, list[str]] = {}
-        for table, row in rows:
-            tables.setdefault(table, []).append(row)
-        recording.rows = json.dumps(tables)
-        if len(rows) > _MOST_ROWS or len(recording.rows) > _MOST_BYTES:
-            recording.obstacle = _TOO_LARGE
-            return
-        if digest not in self._schemas:
-            self.ask(schema={"id": len(self._schemas), "variables": variables})
-            self._schemas[digest] = len(self._schemas)
-        recording.schema = self._schemas[digest]
+    def copy_rows(self, recording: Recording, address: dict[str, Any], query: Query) -> None:
+        variables: dict[str, str] = variables_of(address)
+        if recording.database not in (None, variables):
+            raise Obstacle("it uses two databases of PostgreSQL, and the copy has only one")
+        recording.query = query
+        if recording.database is None:
+            recording.database = variables
+            recording.rows = Rows.read(query)
+            if recording.rows.schema not in self._schemas:
+                self.ask(schema={"id": len(self._schemas), "variables": variables})
+                self._schemas[recording.rows.schema] = len(self._schemas)
+
+    def _note_insertions(self, recording: Recording) -> None:
+        if recording.rows and recording.query and any(map(_INSERT.search, recording.statements)):
+            obstacle: str | None = recording.obstacle
+            with self.copying(recording):
+                recording.inserted = Rows.read(recording.query).keys() - recording.rows.keys()
+            recording.obstacle = obstacle
 
     def _offer(self, recording: Recording, test: Message) -> bool:
+        failure: str | None = "it fails in its test" if recording.has_failed else None
         operation: Message = test | {
             "name": recording.name,
             "kind": recording.kind,
             "number": recording.number,
+            "input": None if recording.input is None else str(recording.input),
             "answer": recording.answer,
             "statements": recording.statements,
             "redisCommands": recording.redis_commands,
-            "obstacle": recording.obstacle,
+            "obstacle": failure or recording.obstacle,
         }
-        if not self.ask(offer=operation)["isChosen"] or recording.fork is None:
+        choices: list[Message] = self.ask(offer=operation)["races"]
+        if not choices or recording.fork is None:
             return False
-        keys: list[Message] = [key for keys in recording.keys.values() for key in keys]
-        snapshot: Message = {"operation": operation, "schema": recording.schema, "rows": recording.rows, "keys": keys}
-        self._chosen.append((recording.fork, snapshot))
+        self._note_insertions(recording)
+        self._chosen.append((recording, operation, choices))
         return True
 
-    def _serve(self, channel: Channel, repeat: Callable[[], object]) -> None:
+    def _race(self, recording: Recording, operation: Message, choice: Message) -> tuple[Message, Message]:
+        """Two calls begin with the data of the first, and with the rows that the test has added for the second."""
+        earlier: Message | None = choice.get("earlier")
+        first: Recording = self._recordings[earlier["number"] - 1] if earlier else recording
+        rows: Rows | None = first.rows or recording.rows
+        if rows and recording.rows and first is not recording:
+            between: list[Recording] = self._recordings[first.number - 1 : recording.number - 1]
+            inserted = {key for one in between if one.name == first.name for key in one.inserted}
+            rows = rows.with_rows_of(recording.rows, unless=inserted)
+        tapes: bytes = pickle.dumps((first.tape, recording.tape))
+        order: Message = {"first": first.number, "tapes": base64.b64encode(tapes).decode(), "hasDatabase": bool(rows)}
+        snapshot: Message = {
+            "operation": operation | {"earlier": earlier},
+            "isSimilar": choice["isSimilar"],
+            "schema": rows and self._schemas[rows.schema],
+            "rows": rows.json() if rows else "{}",
+            "keys": [key for keys in (recording.keys | first.keys).values() for key in keys],
+        }
+        return order, snapshot
+
+    def _serve(self, channel: Channel) -> None:
         messages: Iterator[Message] = iter(channel)
         twins: Message = next(messages)
-        self._replay = Replay(self.project, repeat, channel.send)
+        self._replay = Replay(self.project, channel.send)
+        failure: str | None = None
         try:
             self._replay.prepare(twins, self.adapters)
         except Exception as error:
-            failure: str = f"its process could not be prepared: {type(error).__name__}: {error}"
-            channel.send({"id": next(messages)["id"], "result": {"error": failure}})
-            return
-        for question in messages:
-            self._replay.handle(question)
-
-
-def address_of(connection: Any) -> dict[str, Any]:
-    """Return the address of a connection of psycopg 2 or 3."""
-    info: Any = connection.info
-    return {"host": info.host, "port": info.port, "user": info.user, "password": info.password, "database": info.dbname}
+            failure = f"its process could not be prepared: {type(error).__name__}: {error}"
+        for message in messages:
+            if failure is not None:
+                if "id" in message:
+                    channel.send({"id": message["id"], "result": {"error": failure}})
+            elif "id" in message:
+                self._replay.handle(message)
+            else:
+                tapes: tuple[Tape, Tape] = pickle.loads(base64.b64decode(message["tapes"]))
+                first = Call(self._recordings[message["first"] - 1].repeat, tapes[0])
+                second = Call(self._recordings[-1].repeat, tapes[1])
+                self._replay.begin(first, second, has_database=message["hasDatabase"])
 
 
 def reply_of(message: Message) -> Message:
@@ -231,36 +303,3 @@ def reply_of(message: Message) -> Message:
         raise Invalid(message["error"])
     reply: Message = message["suite"]
     return reply
-
-
-def _copy_keys(recording: Recording, connection: Any, package: Any) -> None:
-    path: str | None = getattr(connection, "path", None)
-    server: dict[str, Any] = {"unix_socket_path": path} if path else {"host": connection.host, "port": connection.port}
-    if recording.redis_server not in (None, server):
-        recording.obstacle = "it uses several Redis servers. Test it with holdfast_race, which has nodes for a Redlock"
-    recording.redis_server = server
-    if recording.obstacle is not None or (database := int(connection.db or 0)) in recording.keys:
-        return
-    login: dict[str, Any] = {
-        name: getattr(connection, name) for name in ("username", "password", "credential_provider")
-    }
-    with package.Redis(**server, **login, db=database, socket_timeout=10) as client:
-        if client.dbsize() > _MOST_ROWS:
-            recording.obstacle = _TOO_LARGE
-            return
-        names: list[bytes] = list(set(client.scan_iter(count=1000)))
-        pipeline: Any = client.pipeline(transaction=False)
-        for name in names:
-            pipeline.dump(name).pttl(name)
-        replies: list[Any] = pipeline.execute()
-    if sum(len(value or b"") for value in replies[::2]) > _MOST_BYTES:
-        recording.obstacle = _TOO_LARGE
-    recording.keys[database] = [
-        {"database": database, "name": _base64(name), "value": _base64(value), "expires": lifetime >= 0}
-        for name, value, lifetime in zip(names, replies[::2], replies[1::2], strict=True)
-        if value is not None
-    ]
-
-
-def _base64(value: bytes) -> str:
-    return base64.b64encode(value).decode()

@@ -29,15 +29,16 @@ def attach(recorder: Recorder) -> None:
     for name in ("redis", "valkey"):
         if (package := installed(name)) is None:
             continue
-        for module in (installed(f"{name}.connection"), installed(f"{name}.asyncio.connection")):
+        for module in filter(None, [installed(f"{name}.connection"), installed(f"{name}.asyncio.connection")]):
             owner: Any = getattr(module, "AbstractConnection", module.Connection)
             wrap(owner, "send_command", functools.partial(command, package))
             wrap(owner, "pack_commands", functools.partial(pipeline, package))
-        recorder.adapters.append(functools.partial(_prepare, installed(f"{name}.asyncio").ConnectionPool))
+        if asyncio := installed(f"{name}.asyncio"):
+            recorder.adapters.append(functools.partial(_prepare, asyncio.ConnectionPool))
 
 
 def _prepare(pool_class: Any, setting: Setting) -> None:
     """A blocking pool notices a fork by itself. The connections of an asynchronous one belong to one event loop."""
-    for pool in [one for one in setting.objects if issubclass(type(one), pool_class)]:
+    for pool in setting.instances(pool_class):
         make = functools.partial(pool_class, connection_class=pool.connection_class, **pool.connection_kwargs)
         give_each_caller_its_own(pool, make)

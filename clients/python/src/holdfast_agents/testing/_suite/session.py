@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
-import shutil
-import tempfile
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -13,11 +13,8 @@ from typing import Any
 import pytest
 
 from ...errors import Error
-from .._race_host import Message, RaceHost
-from . import django, redis, sqlalchemy, starlette, tasks
-from .fork import Fork
-from .recorder import Recorder, reply_of
-from .sites import Project
+from .._race_host import Message
+from .races import Races
 
 
 class SuiteRaces:
@@ -37,10 +34,7 @@ class SuiteRaces:
             raise pytest.UsageError(f"there is no baseline {option.races_baseline}: write it with --races-accept")
         if not 0 < option.races_budget <= 86_400:
             raise pytest.UsageError("--races-budget must be more than 0 seconds, and at most 86400")
-        self._directory: str = tempfile.mkdtemp(prefix="holdfast-")
-        config.add_cleanup(lambda: shutil.rmtree(self._directory, ignore_errors=True))
         settings: Message = {
-            "directory": self._directory,
             "budget": option.races_budget,
             "baseline": str(self._files["baseline"]),
             "accepts": option.races_accept,
@@ -48,17 +42,18 @@ class SuiteRaces:
             "replay": option.races_replay,
         }
         try:
-            # Without these variables the host starts servers of its own, which it may empty.
-            self._host: RaceHost = RaceHost(dict(os.environ, HOLDFAST_TEST_REDIS="", HOLDFAST_TEST_POSTGRES=""))
-            config.add_cleanup(self._host.close)
-            self._recorder: Recorder = Recorder(self._host, Project(config.rootpath))
-            self._recorder.ask(begin=settings)
+            self._races: Races = Races(config.rootpath, settings, self._tell)
         except Error as error:
             raise pytest.UsageError(f"--races cannot begin: {error}") from None
+        config.add_cleanup(self._races.close)
 
     def pytest_collection_finish(self) -> None:
-        for adapter in (django, starlette, sqlalchemy, redis, tasks):
-            adapter.attach(self._recorder)
+        self._races.attach()
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_setup(self, item: pytest.Item) -> Iterator[None]:
+        with self._races.recorder.test(item.nodeid, "", obstacle="a fixture makes the call. Make it in a test"):
+            yield
 
     @pytest.hookimpl(hookwrapper=True)
     def pytest_runtest_call(self, item: pytest.Item) -> Iterator[None]:
@@ -67,7 +62,7 @@ class SuiteRaces:
         test: str = "::".join([file, *item.nodeid.split("::", 1)[1:]])
         settings: str | None = getattr(self._config.option, "ds", None)
         command: list[str] = ["pytest", test, *(["--ds", settings] if settings else []), "--races"]
-        with self._recorder.test(item.nodeid, shlex.join(command)):
+        with self._races.recorder.test(item.nodeid, shlex.join(command)):
             yield
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
@@ -78,31 +73,25 @@ class SuiteRaces:
     def pytest_runtest_protocol(self) -> Iterator[None]:
         """The races come after the test, so that they change no file that it checks and do not count in its timeout."""
         outcome: Any = yield
-        while (chosen := self._recorder.take_chosen()) is not None:
-            fork, snapshot = chosen
-            try:
-                if outcome.excinfo is None:
-                    self._race(fork, snapshot)
-            finally:
-                fork.discard()
+        if outcome.excinfo is None:
+            self._races.race_chosen()
 
-    def _race(self, fork: Fork, snapshot: Message) -> None:
-        twins: Message = {
-            "directory": self._directory,
-            "databaseURL": self._host.environments(None)["setup"]["DATABASE_URL"],
-            "hasDatabase": snapshot["schema"] is not None,
-        }
-        reply: Message = reply_of(fork.race(self._host, twins, snapshot))
-        self._recorder.is_late = reply["isLate"]
-        if "text" in reply and (terminal := self._config.pluginmanager.get_plugin("terminalreporter")):
-            terminal.write_line(f"races: {reply['text']}")
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtestloop(self) -> Iterator[None]:
+        outcome: Any = yield
+        if outcome.excinfo is None:
+            self._races.race_similar()
+
+    def _tell(self, progress: str) -> None:
+        if terminal := self._config.pluginmanager.get_plugin("terminalreporter"):
+            terminal.write_line(f"races: {progress}")
             terminal.flush()
 
     def pytest_sessionfinish(self, session: pytest.Session, exitstatus: int) -> None:
         # An interrupted run may have left the host in the middle of a race.
         if exitstatus not in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED):
             return
-        self._report = self._recorder.ask(finish=self._passed)
+        self._report = self._races.recorder.ask(finish=self._passed)
         for name, path in self._files.items():
             if name in self._report:
                 path.write_text(self._report[name], encoding="utf-8")
@@ -113,3 +102,18 @@ class SuiteRaces:
         if self._report is not None:
             terminalreporter.section("races", red=not self._report["hasPassed"])
             terminalreporter.write_line(self._report["text"])
+        if advice := self._advice_for_django():
+            terminalreporter.write_line(advice)
+
+    def _advice_for_django(self) -> str | None:
+        """A suite that is written for `manage.py test` fails to load in pytest, or has no tests there."""
+        manage: Path = self._config.invocation_params.dir / "manage.py"
+        is_set_up: bool = "django.conf" in sys.modules and sys.modules["django.conf"].settings.configured
+        if not manage.is_file() or (is_set_up and self._passed):
+            return None
+        named = re.search(r"""DJANGO_SETTINGS_MODULE["'], *["']([\w.]+)""", manage.read_text(errors="replace"))
+        return (
+            "A suite for Django's own runner needs pytest-django, its settings and the names of its files:\n"
+            "  pip install pytest-django\n"
+            f"  pytest --races --ds {named[1] if named else 'SETTINGS'} -o python_files='test*.py'"
+        )

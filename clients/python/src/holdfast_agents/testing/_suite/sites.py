@@ -53,7 +53,12 @@ class Project:
     def _innermost(self, frames: Iterable[tuple[FrameType, int]]) -> Message | None:
         """Prefer the project's own code to its tests, and those to an installed application or a generic view."""
         candidates: list[tuple[int, str, FrameType, int]] = []
+        overrides: list[FrameType] = []
+        callee: str = ""
         for frame, line in frames:
+            if frame.f_code.co_name == callee:
+                overrides.append(frame)
+            callee = frame.f_code.co_name
             file: str = frame.f_code.co_filename
             module: str = str(frame.f_globals.get("__name__"))
             package: str = module.partition(".")[0]
@@ -67,6 +72,9 @@ class Project:
                 candidates.append((3, module.replace(".", "/") + ".py", frame, line))
         if not candidates:
             return None
-        _, path, frame, line = min(candidates, key=lambda candidate: candidate[0])
+        _, path, frame, _ = min(candidates, key=lambda candidate: candidate[0])
+        innermost: str = f"{path}:{frame.f_code.co_name}"
+        # The line `super().save()` is the same for all callers of a model.
+        _, path, frame, line = min(candidates, key=lambda candidate: (candidate[0], candidate[2] in overrides))
         code: str = linecache.getline(frame.f_code.co_filename, line or 0).strip()
-        return {"file": path, "line": line or 0, "function": frame.f_code.co_name, "code": code}
+        return {"file": path, "line": line or 0, "function": frame.f_code.co_name, "code": code, "innermost": innermost}

@@ -6,11 +6,14 @@ import contextlib
 import functools
 import inspect
 import sys
+import threading
+from collections.abc import Callable
 from typing import Any
 
 from .._race_callers import current_part
+from .copies import address_of
 from .patching import give_each_caller_its_own, installed
-from .recorder import Recorder, address_of
+from .recorder import Recorder
 from .replay import Setting
 
 
@@ -39,10 +42,7 @@ def attach(recorder: Recorder) -> None:
 def _prepare(setting: Setting) -> None:
     orm: Any = installed("sqlalchemy.orm")
     asyncio: Any = sys.modules.get("sqlalchemy.ext.asyncio")
-
-    def instances(*classes: Any) -> list[Any]:
-        return [one for one in setting.objects if issubclass(type(one), tuple(filter(None, classes)))]
-
+    instances = setting.instances
     sessions: list[Any] = instances(orm.Session)
     held: set[int] = set(map(id, sessions + instances(asyncio and asyncio.AsyncSession)))
     for application in instances(getattr(sys.modules.get("fastapi"), "FastAPI", None)):
@@ -59,9 +59,18 @@ def _prepare(setting: Setting) -> None:
         session_class: Any = type(session)
         make = functools.partial(session_class, bind=session.bind and session.bind.engine, **options)
         setting.after_call.append(functools.partial(_close, give_each_caller_its_own(session, make)))
+    # Its scope may be a context that both callers have inherited, such as that of a Flask application.
+    for scoped in instances(orm.scoped_session):
+        scoped.registry = installed("sqlalchemy.util").ScopedRegistry(scoped.session_factory, _scope(scoped.registry))
+        setting.after_call.append(scoped.remove)
     for engine in instances(installed("sqlalchemy").engine.Engine):
         empty: Any = engine.pool.recreate()
         give_each_caller_its_own(engine.pool, empty.recreate)
+
+
+def _scope(registry: Any) -> Callable[[], object]:
+    usual: Callable[[], object] = getattr(registry, "scopefunc", threading.get_ident)
+    return lambda: (current_part.get(), usual())
 
 
 def _captured(function: Any) -> list[Any]:

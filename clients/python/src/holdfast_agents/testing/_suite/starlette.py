@@ -23,6 +23,9 @@ def attach(recorder: Recorder) -> None:
         while received[-1].get("more_body"):
             received.append(await receive())
 
+        # The router adds to the scope.
+        given: Message = dict(scope)
+
         async def call(scope: Message, wait: Callable[[], Any], send: Callable[[Message], Any]) -> int:
             """Return the status. `wait` gives the messages after the body."""
             unread: list[Message] = list(received)
@@ -50,14 +53,17 @@ def attach(recorder: Recorder) -> None:
                 if message["type"] == "http.response.body" and not message.get("more_body"):
                     answered.set()
 
-            own: Message = scope | {"state": dict(scope.get("state", {})), "headers": list(scope["headers"])}
+            own: Message = given | {"state": dict(given.get("state", {})), "headers": list(given["headers"])}
             return SimpleNamespace(status_code=await call(own, disconnect, drop), headers={})
 
         with recorder.operation("request", None, repeat) as recording:
             status: int = await call(scope, receive, send)
-            if (endpoint := scope.get("endpoint")) is not None and status < 500:
+            if (endpoint := scope.get("endpoint")) is not None:
                 name: str = getattr(endpoint, "__qualname__", type(endpoint).__qualname__)
                 recording.name = f"{scope['method']} {endpoint.__module__}.{name}"
+                recording.has_failed = status >= 500
                 recording.answer = str(status)
+                parts: list[Any] = [given["path"], given["query_string"], *map(tuple, given["headers"])]
+                recording.input = hash((*parts, *(message.get("body") for message in received)))
 
     wrap(applications.Starlette, "__call__", request)

@@ -1,4 +1,4 @@
-"""The tasks of Celery and RQ, and the functions in a project's modules that are called `tasks`."""
+"""The tasks of Celery, RQ and Django, and the functions in a project's modules that are called `tasks`."""
 
 from __future__ import annotations
 
@@ -42,8 +42,7 @@ def attach(recorder: Recorder) -> None:
 
         with recorder.operation("queuedTask", f"task {task.name}", repeat) as recording:
             result: Any = original(task, *arguments, **options)
-            if result.failed():
-                recording.name = None
+            recording.has_failed = result.failed()
             return result
 
     def perform(original: Callable[..., Any], job: Any) -> Any:
@@ -58,6 +57,11 @@ def attach(recorder: Recorder) -> None:
         with recorder.operation("queuedTask", f"task {job.func_name}", repeat):
             return original(job)
 
+    def call_django(original: Callable[..., Any], task: Any, /, *arguments: Any, **named: Any) -> Any:
+        return call("queuedTask", task.module_path, original, task, *arguments, **named)
+
+    for django in filter(None, map(sys.modules.get, ("django.tasks.base", "django_tasks.base"))):
+        wrap(django.Task, "call", call_django)
     if celery := installed("celery.app.task"):
         wrap(celery.Task, "apply", apply)
         wrap(celery.Task, "__call__", call_task)
