@@ -40,6 +40,12 @@ extension AgentRuns {
         }
         if let reason = try await obstacleToResuming(latest(of: run)) { throw .wrongState(reason) }
         try await reactivate(run, turns: turns, by: by)
+        // A run above records its undo before it cancels the live runs below, so one of the two sees the other.
+        let newest = try await latest(of: run)
+        guard let reason = try await obstacleAbove(newest), try await entries(of: newest).undoProgress == .notBegun
+        else { return }
+        try await cancel(newest, reason: reason, by: by)
+        throw .wrongState(reason)
     }
 
     /// Takes a run back to its failure, as its ``RunRecovery`` offers. The call is the operator's confirmation.

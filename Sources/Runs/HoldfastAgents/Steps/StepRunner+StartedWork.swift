@@ -64,12 +64,14 @@ extension StepRunner {
     func addDebtsOfChildren(to end: inout RunEnd) async throws(RunError) {
         let state = executor.state
         guard state.summary.framework == nil, end.hasUndone || state.wasRewound else { return }
-        for entry in state.account(isOver: true) where entry.state != .done {
+        for entry in state.account(isOver: true) {
             guard end.owesUndo(of: state.calls[entry.place], at: entry.place),
                 let child = state.child(at: entry.place, of: executor.run)
             else { continue }
-            // A child that went on would have effects that no list has.
-            _ = try await executor.store.cancel(child, reason: end.reason, by: "the run \(executor.run)")
+            // A run that went on would have effects that no list has. An operator may have resumed one far below.
+            for live in try await runs.effects.account(of: Effects.Tree(child: child)).toCancel {
+                _ = try await executor.store.cancel(live, reason: end.reason, by: "the run \(executor.run)")
+            }
         }
         let known = end.unfinished.count
         try await runs.effects.addDebts(ofChildrenOf: executor.run, state, to: &end)

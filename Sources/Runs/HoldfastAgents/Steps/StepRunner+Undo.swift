@@ -42,8 +42,14 @@ extension StepRunner {
             case .failed(let message)?, .unknown(let message)?:
                 let names: String = finished[number...].map(\.call.tool).joined(separator: ", ")
                 let failure: String = "Not undone: \(names). Resume the run to try again. The undo failed: \(message)"
+                let cause = end
                 end = RunEnd(.failed, reason: "\(end.reason)\n\(failure)")
                 end.hasUndone = true
+                // The child lists its own debt, and its parent must not take the decision for a bug.
+                if executor.state.request?.parent != nil {
+                    end.isDecided = cause.isDecisionForOthers
+                    end.errorTypes = cause.errorTypes
+                }
                 for step in finished[..<number] { end.unfinished += try await remainingWork(startedAt: step.place) }
                 return nil
             case .succeeded?, nil: break

@@ -27,9 +27,26 @@ extension AgentRuns {
 
     /// Why an ended run cannot be resumed; nil if it can.
     package func obstacleToResuming(_ run: String) async throws(RunError) -> String? {
-        if let fork = try await store.holding(run).record(of: run)?.fork { return Self.advice(on: run, forkedAs: fork) }
-        guard try await entries(of: run).undoProgress == .finished else { return nil }
-        return "the steps of the run \(run) were undone or cleaned up, so it cannot go on: start a new run"
+        let record = try await store.holding(run).record(of: run)
+        if let fork = record?.fork { return Self.advice(on: run, forkedAs: fork) }
+        switch try await entries(of: run).undoProgress {
+        case .finished:
+            return "the steps of the run \(run) were undone or cleaned up, so it cannot go on: start a new run"
+        case .unfinished: return nil
+        case .notBegun: return record?.status.isOver == true ? try await obstacleAbove(run) : nil
+        }
+    }
+
+    /// Why a child must not go forward: nobody would undo or list its effects.
+    package func obstacleAbove(_ run: String) async throws(RunError) -> String? {
+        var below = run
+        while let parent = try await store.holding(below).record(of: below)?.parent {
+            if try await store.holding(parent).entries(of: parent).undoProgress != .notBegun {
+                return "the run \(run) belongs to the run \(parent), which undoes its steps: start a new run"
+            }
+            below = parent
+        }
+        return nil
     }
 
     package static func advice(on run: String, forkedAs fork: String) -> String {

@@ -34,6 +34,8 @@ from holdfast_agents.openai_agents import _callback_hooks
 from holdfast_agents.pydantic_ai import _callbacks, _calls
 from holdfast_agents.testing import ScriptedModel
 
+# These trees have found faults, and come before the others.
+FINDERS = [362, 401, 471, 603, 710, 739, 786, 877, 909, 913, 1172, 1299, 1380, 1397, 1420, 1685, 1757, 1886, 1977]
 COUNT = int(os.environ.get("HOLDFAST_SEEDS", "100"))
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
 HERE = Path(__file__).parent
@@ -117,9 +119,7 @@ class Tree:
             yield
 
     def runs(self):
-        for kind, what, run in ledger().rows(self.id):
-            if kind == "run":
-                self.paths.setdefault(run, what)
+        self.read_paths()
         for run in self.client.runs(context={"customer": self.id}, limit=1000):
             self.paths.setdefault(run.id, None)
         for id in list(self.paths):
@@ -127,7 +127,14 @@ class Tree:
                 self.paths.update({run.id: self.paths.get(run.id) for run in self.children_of(id)})
         runs = {id: self.ended.get(id) or self.client.info(id) for id in self.paths}
         self.ended = {id: info for id, info in runs.items() if info.status == "completed" and not info.unfinished}
+        self.read_paths()
         return runs
+
+    def read_paths(self):
+        """A run may be listed before its code has told its path."""
+        for kind, what, run in ledger().rows(self.id):
+            if kind == "run" and self.paths.get(run) is None:
+                self.paths[run] = what
 
     def children_of(self, id):
         """Those of a started run do not have the customer's context."""
@@ -148,7 +155,7 @@ class Tree:
         return path
 
     def is_at_rest(self, info):
-        is_blocked = info.status == "running" and info.id in trees.blocked
+        is_blocked = info.status == "running" and any(id == info.id for id, _ in trees.blocked.copy())
         return info.reason is not None or info.status == "waiting" or bool(info.actions) or is_blocked
 
     def until_ended(self, id, cause):
@@ -174,10 +181,18 @@ class Tree:
     def way_resume(self, info, runs):
         self.client.resume(info.id)
         self.story.append(f"resume {info.id}")
-        # An operator wants the effects of an agent that goes on after its parent's end.
-        if self.paths[info.id] is None and self.client.info(parent := self.parent(info)).reason is not None:
-            kinds = self.plan[self.paths[parent]]["kinds"]
-            self.detached += [f"{self.paths[parent]}.{index}" for index, kind in enumerate(kinds) if kind in FRAMEWORKS]
+        # An operator wants the effects of a child that goes on after the end of a run above, unless that has undone.
+        above, path = [info], self.paths[info.id]
+        while parent := self.parent(above[-1]):
+            above.append(self.client.info(parent))
+        undoers = {run for kind, _, run in ledger().rows(self.id) if kind == "undone"}
+        if all(run.reason is None for run in above[1:]) or any(run.id in undoers for run in above[1:]):
+            return
+        if path is not None:
+            self.detached.append(path)
+            return
+        path = self.paths[above[1].id]
+        self.detached += [f"{path}.{index}" for index, kind in enumerate(self.plan[path]["kinds"]) if kind in FRAMEWORKS]
 
     def way_fork(self, info, runs):
         if self.paths[info.id] is not None and info.status != "completed":
@@ -318,7 +333,7 @@ def play_all(batch, patience):
 def search(cluster, tmp_path, monkeypatch):
     monkeypatch.setenv("ORDERS", str(tmp_path))
 
-    def faults(count, leaves=LEAVES, waits=WAITS, ways=WAYS, patience=PATIENCE):
+    def faults(count, leaves=LEAVES, waits=WAITS, ways=WAYS, patience=PATIENCE, before=()):
         """Yields those of each batch."""
         release = Release(f"search{uuid.uuid4().hex[:12]}")
         command = [find_program(), "worker", release.name, "--python", "trees", "--concurrency", "1"]
@@ -329,8 +344,9 @@ def search(cluster, tmp_path, monkeypatch):
             stack.callback(jobs.terminate)
             served = [*release.forms.values(), *tree_agents.served(release, model.url)]
             stack.enter_context(worker(*served, concurrency=200, grace=0.2, lease=LEASE))
-            for first in range(SEED, SEED + count, BATCH):
-                seeds = range(first, min(first + BATCH, SEED + count))
+            chosen = [*before, *range(SEED, SEED + count)]
+            for first in range(0, len(chosen), BATCH):
+                seeds = chosen[first : first + BATCH]
                 batch = [Tree(hf.default_client(), release, seed, leaves, waits, ways) for seed in seeds]
                 play_all(batch, patience)
                 yield from (fault for tree in batch for fault in tree.report())
@@ -340,7 +356,7 @@ def search(cluster, tmp_path, monkeypatch):
 
 
 def test_every_tree_has_the_account_of_its_ledger(search):
-    faults = list(search(COUNT))
+    faults = list(search(COUNT, before=FINDERS))
     assert not faults, "\n".join(faults)
 
 

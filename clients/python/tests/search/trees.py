@@ -21,7 +21,7 @@ STARTS = ["started", "starting step"]
 
 # By the ids of their orders.
 plans = {}
-# The runs whose code waits for a lock or for another run, and so keeps its worker.
+# The waits for a lock or for another run, each with the id of the run, which keeps its worker meanwhile.
 blocked = set()
 
 
@@ -162,9 +162,9 @@ class Release:
     def _started(self, run, order=None, what=None, handle=None):
         if handle is not None:
             ledger().add(order, "run", what, str(handle))
-        blocked.add(run.id)
+        blocked.add(wait := (run.id, object()))
         yield
-        blocked.discard(run.id)
+        blocked.discard(wait)
 
     def _ask(self, run, order, what, kind):
         """Blocking code gets the result, and `async` code awaits it."""
