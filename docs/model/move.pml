@@ -2,7 +2,8 @@
  *
  * A clients each take the lock once from the old nodes, node by node, and may release it. The operator retires any of
  * the old nodes, one at a time, and may be interrupted and begin again at any step. The new cluster is one reliable
- * counter here, whether or not it reuses old nodes: a reused node is retired first, and joins after the wait.
+ * counter here, whether or not it reuses old nodes: a reused node is retired first, and joins after the wait. It
+ * stays retired for the old clients, because each request names its cluster.
  * holdfast.pml checks how a cluster issues tokens, and store.pml the store's part of a move.
  *
  * The short wait looks at the retired nodes that have forgotten nothing. The long wait lasts until no lease can be

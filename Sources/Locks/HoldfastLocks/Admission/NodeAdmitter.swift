@@ -115,7 +115,7 @@ final class NodeAdmitter: Admitter {
         let client = checked.node.client
         let peers = AdmissionRule.peers(of: checked.facts, among: all, in: cluster)
         let voting = LockNode.Standing.voting(
-            VoterView.Voter(runID: checked.facts.runID, identity: checked.facts.identity))
+            VoterView.Voter(runID: checked.facts.runID, identity: checked.facts.identity, cluster: cluster.id))
         switch AdmissionRule.judge(checked.facts, cluster: cluster, peers: peers) {
         case .voting: settle(checked, voting)
         case .foreign(let reason): settle(checked, .foreign(reason))

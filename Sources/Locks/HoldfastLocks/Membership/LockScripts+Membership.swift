@@ -79,14 +79,21 @@ extension LockScripts {
         if redis.call('HEXISTS', $key.node, $nodeField.retired) == 1 then return 0 end
         """)
 
-    /// Lua: ends the script if `voter`, a run id with a ``VoterView``, names a server that the node knows to be
-    /// superseded. A store is its only node, and need not look.
+    /// Lua: ends the script if `voter`, a run id with a ``VoterView``, names another cluster, or a server that the node
+    /// knows to be superseded. A store is its only node, and need not look. A standing request of 0.7.0 names no
+    /// cluster.
     static func checkView(of voter: String) -> LuaFragment {
         LuaFragment(
-            needs: "vote", defines: "members", names: names,
+            needs: "vote", defines: "cluster members", names: names,
             """
-            local members = not ($vote.isOfStore) and redis.call('GET', $key.members)
-            if members and members ~= string.match(\(voter), ' .*') then
+            local cluster, members
+            if not ($vote.isOfStore) then
+                cluster, members = string.match(\(voter), ' @(%S*)'), redis.call('GET', $key.members)
+            end
+            if cluster and cluster ~= redis.call('HGET', $nodeKey, $nodeField.cluster) then
+                return {$reply.mayNotVote, 0}
+            end
+            if members and members ~= string.match(\(voter), ' %d.*') then
                 for entry, place, latest in string.gmatch(members, '( (%d+)=)(%d+)') do
                     local used = string.match(\(voter), entry .. '(%d+)')
                     if not used or used < latest then return {$reply.superseded, place + 0} end

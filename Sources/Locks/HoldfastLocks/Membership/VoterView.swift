@@ -9,11 +9,13 @@ final class VoterView: Sendable {
     struct Voter: Sendable, Equatable {
         let runID: String
         let identity: ServerID
+        /// The id of the cluster in which the client has found it. A server can join another one without a restart.
+        let cluster: String
     }
 
     /// By place; nil where no server may vote.
     let voters: [Voter?]
-    /// The voters' identities, in the form of ``Membership/text``.
+    /// ` @CLUSTER`, and the voters' identities in the form of ``Membership/text``.
     let text: String
     /// By place: the encoded last argument of a request, which is the voter's run id and ``text``.
     let encoded: [[UInt8]]
@@ -21,7 +23,7 @@ final class VoterView: Sendable {
     init(_ voters: [Voter?]) {
         var members = Membership()
         for (place, voter) in voters.enumerated() { members[place] = voter?.identity ?? .absent }
-        let text = members.text
+        let text = " @\(voters.lazy.compactMap { $0?.cluster }.first ?? "")\(members.text)"
         self.voters = voters
         self.text = text
         encoded = voters.map { RedisCommand.encodeArgument(RedisArgument($0.map { $0.runID + text } ?? "")) }

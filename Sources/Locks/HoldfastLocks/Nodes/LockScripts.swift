@@ -15,7 +15,8 @@ package import HoldfastRedis
 /// is copied from it may be higher than necessary, which is safe.
 ///
 /// The run id with which a request ends is followed by its ``VoterView``. Each step that needs a vote answers
-/// {-8, place} if the node knows that the server in that place of the view is superseded.
+/// {-8, place} if the node knows that the server in that place of the view is superseded, and {-1, 0} if the view is
+/// one of another cluster.
 ///
 /// The usual answer is a single integer, which stands for {1, integer}. Creating an array costs the node as much as a
 /// small command.

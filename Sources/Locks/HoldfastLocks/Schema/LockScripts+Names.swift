@@ -55,7 +55,7 @@ extension LockScripts {
         "vote.voter": "The run id of the server process that may vote. A restart gives the server another one.",
         "vote.isOfStore": "Whether the node is a store, whose maximum TTL has a plus sign.",
         "runID": "The run id of the server to which the client is connected. It begins the last argument.",
-        "runAndView": "The run id, and behind it the identities of the servers whose votes the client counts.",
+        "runAndView": "The run id, and behind it the client's cluster and the servers whose votes it counts.",
         "key.members": "The identity of the latest server that the node knows, for each place that has had several.",
         "hasForgotten": "Whether the server has evicted keys or was promoted since its admission. It keeps its run id.",
         "semaphore": "The key of a slot's semaphore. Other locks have no such argument.",

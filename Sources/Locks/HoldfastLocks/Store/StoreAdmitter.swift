@@ -160,7 +160,7 @@ final class StoreAdmitter: Admitter {
                 id: reply[1].text ?? "", nodes: 1, maximumTTL: .milliseconds(reply[2].integer ?? 0))
             // If the store loses its choice, this client makes it again.
             state.hasEarlierRelease = false
-            return .voting(VoterView.Voter(runID: runID, identity: .original))
+            return .voting(VoterView.Voter(runID: runID, identity: .original, cluster: ChoiceWord.store.rawValue))
         case .waiting:
             let left: Duration = .milliseconds(reply.last?.integer ?? 0)
             state.recovery = left

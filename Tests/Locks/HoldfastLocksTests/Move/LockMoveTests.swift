@@ -37,6 +37,17 @@ import Testing
         }
     }
 
+    /// It has never seen its nodes retired, and two of them are its majority, but not that of the new cluster.
+    @Test(arguments: [[0, 1, 2, 3, 4], [3, 2, 4, 0, 1]])
+    func aClientThatSleepsThroughTheMoveGetsNoLock(_ places: [Int]) async throws {
+        try await MoveStage.with(spares: 2, maximumTTL: .seconds(600)) { stage in
+            try await eventually { stage.old.votingNodes == 3 }
+            try await stage.move(to: places, withStore: false)
+            await #expect(throws: LockError.self) { try await stage.old.acquire("free", ttl: .ample) }
+            try await stage.withClient(of: places) { _ = try await $0.acquire("free", ttl: .ample) }
+        }
+    }
+
     /// Earlier releases have these rules, and do not read the fields of a retirement.
     @Test func aRetiredNodeRefusesEarlierReleasesAlsoAfterARestart() async throws {
         try await MoveStage.with(spares: 3, maximumTTL: Self.ttl) { stage in
