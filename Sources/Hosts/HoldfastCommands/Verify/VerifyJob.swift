@@ -117,8 +117,9 @@ struct VerifyJob: AsyncParsableCommand {
         let words =
             ["holdfast", "verify", "job", function] + arguments
             + options.flatMap { name, value in value.map { [name, $0] } ?? [] }
+        let id = jobId ?? UUID().uuidString.lowercased()  // tidy:allow seam because jobs may parse it as a UUID
         return Settings(
-            function: function, arguments: arguments, setup: setup, jobID: jobId ?? UUID().uuidString.lowercased(),
+            function: function, arguments: arguments, setup: setup, jobID: id,
             ignored: ignore, budget: budget, replay: only.map { "1:\($0)" },
             command: words.map(\.shellWord).joined(separator: " "))
     }

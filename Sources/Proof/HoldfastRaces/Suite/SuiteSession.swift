@@ -2,7 +2,8 @@ import Foundation
 import HoldfastRuntime
 import HoldfastTerminal
 
-/// What the process of `pytest --races` or `holdfast verify job` asks the host. It sets one field, and waits for the reply.
+/// What the process of `pytest --races` or `holdfast verify job` asks the host. It sets one field, and waits for the
+/// reply.
 struct SuiteRequest: Sendable, Decodable {
     struct Settings: Sendable, Decodable {
         /// An empty folder for the socket files and the schemas. The plugin removes it at its end.
