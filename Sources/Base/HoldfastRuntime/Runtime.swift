@@ -1,5 +1,7 @@
-/// Access to time and random numbers. No other part of Holdfast reads a clock, sleeps or draws a random number, so the
-/// same code runs in production and in tests that replace the clock or the random numbers.
+import Dispatch
+
+/// Access to time, random numbers, threads and the identity of the process. No other part of Holdfast has those, so the
+/// same code runs in production and in tests that replace them.
 public protocol Runtime: Sendable {
     /// The current time on a clock that also counts suspension.
     var now: Instant { get }
@@ -20,12 +22,26 @@ public protocol Runtime: Sendable {
     /// Works like ``reach(_:)``, for points where the program cannot wait. The process can be stopped or killed there,
     /// but a task cannot be delayed. The call must return quickly, because the caller may hold locks.
     func pass(_ point: String)
+
+    /// Runs `work` soon, outside of any task.
+    func dispatch(_ work: @escaping @Sendable () -> Void)
+
+    /// The name of the machine, by which an operator finds a worker.
+    var hostName: String { get }
+
+    var processID: Int32 { get }
 }
 
 extension Runtime {
     public func reach(_ point: String) async {}
 
     public func pass(_ point: String) {}
+
+    public func dispatch(_ work: @escaping @Sendable () -> Void) { DispatchQueue.global().async(execute: work) }
+
+    public var hostName: String { Linux.hostName ?? "localhost" }
+
+    public var processID: Int32 { Linux.processID }
 
     public func sleep(for duration: Duration) async throws {
         try await sleep(until: now.advanced(by: duration))

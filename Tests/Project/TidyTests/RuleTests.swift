@@ -18,6 +18,16 @@ struct RuleTests {
         #expect(lines(.partition, "extension Queue" + body + "extension QueuePartition" + body) == [2])
     }
 
+    @Test(arguments: [
+        "DispatchQueue.global().async { }", "Thread.detachNewThread { }", "let pid = getpid()", "LiveRuntime().now",
+        "    private static let seen = Mutex(0)", "private let seen: Atomic<Int> = Atomic(0)",
+        "var waiters: [ObjectIdentifier: Waiter] = [:]", "let host = Linux.hostName",
+    ])
+    func stateOfTheProcess(_ code: String) {
+        #expect(lines(.processState, code) == [1])
+        #expect(lines(.processState, "// \(code)\n    let own = Mutex(0)\ninit(_ r: R = LiveRuntime())").isEmpty)
+    }
+
     @Test func keyOfARun() {
         #expect(lines(.runKey, "/// `P:hf:run:ID`\nlet key = prefix + \":hf:run:\" + id\n") == [2])
     }

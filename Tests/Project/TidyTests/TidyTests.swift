@@ -6,7 +6,7 @@ import Testing
 struct TidyTests {
     static let rules: [Rule] = [
         .lineLength, .fileLength, .whiteSpace, .leftover, .trap, .seam, .script, .imports, .socket, .partition,
-        .runKey,
+        .runKey, .processState,
     ]
 
     @Test(arguments: rules.map(\.name))

@@ -10,7 +10,7 @@ final class MetaWriter: Sendable {
     private let keys: RQKeys
     private let logger: Logger
     private let wakeUp = WakeUp()
-    private let dirty = Mutex<[ObjectIdentifier: UnsavedMeta]>([:])
+    private let dirty = Mutex(IdentityMap<UnsavedMeta>())
 
     static let interval: Duration = .milliseconds(250)
     /// How many executions are saved in one call.
@@ -24,7 +24,8 @@ final class MetaWriter: Sendable {
 
     func mark(_ entry: UnsavedMeta) {
         let isFirst = dirty.withLock { entries in
-            entries.updateValue(entry, forKey: ObjectIdentifier(entry)) == nil && entries.count == 1
+            defer { entries[ObjectIdentifier(entry)] = entry }
+            return entries.isEmpty
         }
         if isFirst { wakeUp.signal() }
     }
@@ -35,8 +36,8 @@ final class MetaWriter: Sendable {
             await wakeUp.wait()
             while !Task.isCancelled {
                 let entries = dirty.withLock { entries in
-                    defer { entries = [:] }
-                    return Array(entries.values)
+                    defer { entries = IdentityMap() }
+                    return entries.values
                 }
                 if entries.isEmpty { break }
                 // If Redis fails, `save` marks them again.
@@ -55,7 +56,7 @@ final class MetaWriter: Sendable {
         // A batch under way could overwrite the last values with older ones, or arrive after the outcome.
         await entry.close()
         if entry.isDirty { await save([entry]) }
-        dirty.withLock { _ = $0.removeValue(forKey: ObjectIdentifier(entry)) }
+        dirty.withLock { $0[ObjectIdentifier(entry)] = nil }
     }
 
     private func save(_ entries: [UnsavedMeta]) async {

@@ -7,8 +7,8 @@ import HoldfastRuntime
 final class BlindRelease: Sendable {
     private let clients: [RedisClient]
 
-    init(_ nodes: [String], runtime: any Runtime) throws {
-        clients = try nodes.map { RedisClient(try RedisConfiguration(url: $0), runtime: runtime) }
+    init(_ nodes: [String], transport: any ByteTransport = NIOTransport(), runtime: any Runtime) throws {
+        clients = try nodes.map { RedisClient(try RedisConfiguration(url: $0), transport: transport, runtime: runtime) }
     }
 
     func observe(_ event: LockEvent) {

@@ -9,8 +9,8 @@ struct RashAdmission: Sendable {
     private let clients: [RedisClient]
     private let runtime: any Runtime
 
-    init(_ nodes: [String], runtime: any Runtime) throws {
-        clients = try nodes.map { RedisClient(try RedisConfiguration(url: $0), runtime: runtime) }
+    init(_ nodes: [String], transport: any ByteTransport = NIOTransport(), runtime: any Runtime) throws {
+        clients = try nodes.map { RedisClient(try RedisConfiguration(url: $0), transport: transport, runtime: runtime) }
         self.runtime = runtime
     }
 

@@ -27,8 +27,29 @@ public final class HistoryWriter: Sendable {
     /// The ending of an empty file beside a history that lacks events.
     static let gapSuffix: String = ".incomplete"
 
-    private let path: String
-    private let descriptor: Int32
+    private final class File: Sendable {
+        private let path: String
+        private let descriptor: Int32
+
+        init(_ path: String) throws(HistoryError) {
+            descriptor = Glibc.open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o600)
+            guard descriptor >= 0 else {
+                throw HistoryError("cannot write \(path): \(String(cString: strerror(errno)))")
+            }
+            self.path = path
+        }
+
+        deinit { Glibc.close(descriptor) }
+
+        /// A lost event could look like a violation, so the history is marked. An empty file still fits on a full disk.
+        @Sendable func append(_ event: HistoryEvent) {
+            guard let line = try? HistoryLine.encode(event) else { return }
+            let written = line.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
+            if written != line.count { mknod(path + gapSuffix, S_IFREG | 0o600, 0) }
+        }
+    }
+
+    private let keep: @Sendable (HistoryEvent) -> Void
     private let client: String
     private let runtime: any Runtime
     private let state: Mutex<State>
@@ -41,15 +62,19 @@ public final class HistoryWriter: Sendable {
     public init(
         path: String, client: String, number: Int, runtime: any Runtime = LiveRuntime()
     ) throws(HistoryError) {
-        descriptor = Glibc.open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw HistoryError("cannot write \(path): \(String(cString: strerror(errno)))") }
-        self.path = path
+        keep = try File(path).append
         self.client = client
         self.runtime = runtime
         state = Mutex(State(next: number * 1_000_000))
     }
 
-    deinit { Glibc.close(descriptor) }
+    /// A writer that gives its events to `keep` in place of a file.
+    package init(client: String, number: Int, runtime: any Runtime, keep: @escaping @Sendable (HistoryEvent) -> Void) {
+        self.keep = keep
+        self.client = client
+        self.runtime = runtime
+        state = Mutex(State(next: number * 1_000_000))
+    }
 
     /// Records the beginning of an operation. Call it before the operation can have any effect.
     public func begin(_ f: String, _ value: HistoryValue = .null, token: Int64? = nil) -> Operation {
@@ -116,15 +141,12 @@ public final class HistoryWriter: Sendable {
                 error: error, token: token, until: until?.nanoseconds, rounds: rounds, client: client))
     }
 
-    /// A lost event could look like a violation, so the history is marked. An empty file still fits on a full disk.
     private func append(_ event: HistoryEvent) {
         state.withLock { state in
             var event = event
             event.index = state.index
             state.index += 1
-            guard let line = try? HistoryLine.encode(event) else { return }
-            let written = line.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            if written != line.count { mknod(path + Self.gapSuffix, S_IFREG | 0o600, 0) }
+            keep(event)
         }
     }
 }

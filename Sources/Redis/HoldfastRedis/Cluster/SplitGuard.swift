@@ -37,7 +37,7 @@ final class SplitGuard: Sendable {
         var isResting: Bool = false
         /// By slot.
         var turnedAway: [Int: Instant] = [:]
-        var waiting: [ObjectIdentifier: @Sendable () -> Void] = [:]
+        var waiting: IdentityMap<@Sendable () -> Void> = .init()
     }
 
     /// Signalled when the next survey should not wait for its time.
@@ -93,10 +93,10 @@ final class SplitGuard: Sendable {
 
     func record(_ holders: [Int: RedisAddress], in topology: SplitSurvey.Topology, began: Instant) {
         let survey: Survey = Survey(began: began, owners: topology.owners.mapValues(\.address), holders: holders)
-        let waiting: [ObjectIdentifier: @Sendable () -> Void] = state.withLock { state in
+        let waiting: IdentityMap<@Sendable () -> Void> = state.withLock { state in
             state.survey = survey
             state.isResting = false
-            return exchange(&state.waiting, with: [:])
+            return exchange(&state.waiting, with: .init())
         }
         for onSurvey in waiting.values { onSurvey() }
     }

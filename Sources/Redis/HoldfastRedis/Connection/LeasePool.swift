@@ -5,7 +5,7 @@ import Synchronization
 final class LeasePool: Sendable {
     private struct State {
         var idle: [BlockingConnection] = []
-        var lent: [ObjectIdentifier: BlockingConnection] = [:]
+        var lent: IdentityMap<BlockingConnection> = .init()
         var isClosed = false
     }
 
@@ -69,7 +69,7 @@ final class LeasePool: Sendable {
     func close() {
         let all = state.withLock { state in
             state.isClosed = true
-            defer { (state.idle, state.lent) = ([], [:]) }
+            defer { (state.idle, state.lent) = ([], .init()) }
             return state.idle + state.lent.values
         }
         for connection in all { connection.end() }

@@ -23,7 +23,7 @@ final class PrimaryWatch: Sendable {
 
     private struct State {
         var verdict: Verdict
-        var followers: [ObjectIdentifier: @Sendable () -> Void] = [:]
+        var followers: IdentityMap<@Sendable () -> Void> = .init()
         var task: OwnedTask?
     }
 
@@ -80,7 +80,7 @@ final class PrimaryWatch: Sendable {
         let followers: [@Sendable () -> Void] = state.withLock { state in
             let before: [Result<RedisAddress, RedisError>] = state.verdict.primaries
             state.verdict = verdict()
-            return state.verdict.primaries == before ? [] : Array(state.followers.values)
+            return state.verdict.primaries == before ? [] : state.followers.values
         }
         for follower in followers { follower() }
     }

@@ -8,14 +8,12 @@ extension AgentRuns {
     /// The queues of callbacks that a waiting caller of this process serves.
     private final class ServedCallbacks: Sendable { let queues: Mutex<Set<String>> = Mutex([]) }
 
-    private static let servedCallbacks: SharedByClient<ServedCallbacks> = SharedByClient()
-
     /// One waiting caller at a time serves the jobs that wake runs, because there may be no other worker for them.
     /// - Returns: false if the run needs a person.
     func awaitWake(of run: String, unless isStopping: @escaping @Sendable () -> Bool) async throws -> Bool {
         if try await waitsForPerson(run) { return false }
         let store: RunStore = try await store.holding(run)
-        let served: ServedCallbacks = Self.servedCallbacks.object(for: client) { ServedCallbacks() }
+        let served: ServedCallbacks = client.storage.shared { ServedCallbacks() }
         let key: String = keys.queue(queue.callbacks)
         do {
             if try await poll(run, in: store, isStopping, until: { served.queues.withLock { $0.insert(key).inserted } })

@@ -1,11 +1,12 @@
+import HoldfastRuntime
 import Synchronization
 
 /// The databases of this process that can repeat strict reads. Any call with an effect may rest on such a read, also
 /// one of its run's parent, so the call's own tool cannot be expected to know them.
 package enum LocalRepeaters {
-    private static let known = Mutex<[ObjectIdentifier: RepeatedRead.Repeater]>([:])
+    private static let known = Mutex(IdentityMap<RepeatedRead.Repeater>())
 
-    static var all: [RepeatedRead.Repeater] { known.withLock { Array($0.values) } }
+    static var all: [RepeatedRead.Repeater] { known.withLock { $0.values } }
 
     /// - Parameter repeater: Nil removes that of the owner.
     package static func set(_ repeater: RepeatedRead.Repeater?, of owner: ObjectIdentifier) {

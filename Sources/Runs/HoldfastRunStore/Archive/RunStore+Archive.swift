@@ -1,7 +1,6 @@
 import HoldfastCrypto
 import HoldfastJobs
 package import HoldfastRedis
-import Synchronization
 
 /// Finds the items of one partition that have moved to the archive; see ``ArchiveGate``.
 extension RunStore {
@@ -38,22 +37,20 @@ extension RunStore {
         let prefix: String
     }
 
-    private static let checkedServers: Mutex<Set<CheckedServer>> = Mutex([])
-
     /// Must precede the work of a run. A server that has started or taken over may have an older copy of the store,
     /// with live runs that have ended since, and only the archive can tell. It is asked once for each such server.
     package func checkServer() async throws(RunError) {
         let runID: String
         do { runID = try await client.serverRunID() } catch { throw .store(error) }
         let server = CheckedServer(runID: runID, database: client.configuration.database, prefix: keys.prefix)
-        if Self.checkedServers.withLock({ $0.contains(server) }) { return }
+        if client.storage.change(Set<CheckedServer>(), { $0.contains(server) }) { return }
         if try await hasArchive() {
             let record: ArchiveRecord = try await archiveRecord()
             if record.checkedServer != record.server {
                 try await archiveType.init(of: self).admitServer(record, of: self)
             }
         }
-        Self.checkedServers.withLock { _ = $0.insert(server) }
+        client.storage.change(Set<CheckedServer>()) { _ = $0.insert(server) }
     }
 
     /// Runs a script that begins with ``ArchiveGate/lua``, and first restores the items that it needs.

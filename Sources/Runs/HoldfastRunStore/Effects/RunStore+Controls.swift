@@ -1,22 +1,21 @@
 import HoldfastJobs
 import HoldfastRedis
-import Synchronization
 
 extension RunStore {
-    /// By the server and the prefix. An entry that is wrong costs one round trip, so none must ever be removed.
-    private static let lastControls = Mutex<[String: EffectControls]>([:])
+    /// An entry that is wrong costs one round trip, so none must ever be removed.
+    private struct LastControls { var byPrefix: [String: EffectControls] = [:] }
 
     private var controlsKey: String { "\(keys.prefix):hf:controls" }
-    private var cacheKey: String { "\(client.server) \(keys.prefix)" }
 
-    /// The controls as this process has last seen them in this partition.
+    /// The controls as this client has last seen them in this partition.
     var knownControls: EffectControls {
-        Self.lastControls.withLock { $0.isEmpty ? nil : $0[cacheKey] } ?? EffectControls()
+        client.storage.change(LastControls()) { $0.byPrefix.isEmpty ? nil : $0.byPrefix[keys.prefix] }
+            ?? EffectControls()
     }
 
     func learnControls(_ text: String) throws(RunError) -> EffectControls {
         let controls = try EffectControls(stored: text)
-        Self.lastControls.withLock { $0[cacheKey] = text.isEmpty ? nil : controls }
+        client.storage.change(LastControls()) { $0.byPrefix[keys.prefix] = text.isEmpty ? nil : controls }
         return controls
     }
 

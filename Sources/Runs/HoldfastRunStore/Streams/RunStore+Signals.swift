@@ -1,12 +1,10 @@
 import HoldfastRedis
 
 extension RunStore {
-    private static let subscribers: SharedByClient<RedisSubscriber> = SharedByClient()
-
     /// Lends the subscriber that all readers of this partition share. It disconnects a second after the last one has
     /// left, so that readers which follow each other need no new connection.
     func withSubscriber(_ body: (RedisSubscriber) async throws -> Void) async rethrows {
-        let subscriber: RedisSubscriber = Self.subscribers.object(for: client, make: client.shardSubscriber)
+        let subscriber: RedisSubscriber = client.storage.shared(client.shardSubscriber)
         defer { _ = client.strand.schedule(after: .seconds(1)) { withExtendedLifetime(subscriber) {} } }
         try await body(subscriber)
     }

@@ -14,7 +14,6 @@ final class StreamBatcher: Sendable {
         let isAwaited: WakeUp = WakeUp()
     }
 
-    private static let batchers: SharedByClient<StreamBatcher> = SharedByClient()
     /// The pause after a batch. Without it, a store that answers quickly would get one call for each token.
     private static let pause: Duration = .milliseconds(1)
     private static let mostRuns: Int = 128
@@ -23,7 +22,7 @@ final class StreamBatcher: Sendable {
     private let task: OwnedTask
 
     static func shared(by client: RedisClient) -> StreamBatcher {
-        batchers.object(for: client) { StreamBatcher(client) }
+        client.storage.shared { StreamBatcher(client) }
     }
 
     private init(_ client: RedisClient) {

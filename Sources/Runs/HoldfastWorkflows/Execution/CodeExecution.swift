@@ -73,7 +73,7 @@ final class CodeExecution: Sendable {
         _ workflow: String, on driver: StepDriver, around wrapper: StepWrapper?,
         _ code: @escaping @Sendable (CodeExecution) async -> RunEnd
     ) async -> RunEnd {
-        let executor = CodeExecutor()
+        let executor = CodeExecutor(driver.runtime)
         let receiver = Receiver()
         let channel: StepChannel = await driver.channel(isIndependent: true, keepsCheckpoints: false, isInspected: true)
         { reply in

@@ -1,5 +1,5 @@
-import Dispatch
 import Glibc
+import HoldfastRuntime
 import Synchronization
 
 /// Runs the tasks of one workflow's code one at a time, so that they interleave alike in every execution.
@@ -32,6 +32,9 @@ final class CodeExecutor: TaskExecutor {
     }
 
     private let state = Mutex(State())
+    private let runtime: any Runtime
+
+    init(_ runtime: any Runtime) { self.runtime = runtime }
 
     /// Whether the code may have more than one task.
     var hasBranched: Bool { state.withLock { $0.hasBranched } }
@@ -59,7 +62,7 @@ final class CodeExecutor: TaskExecutor {
             state.starts.append(Start(isForeign: isForeign, action: action))
             return exchange(&state.isScheduled, with: true)
         }
-        if !wasScheduled { DispatchQueue.global().async { self.executeTurns() } }
+        if !wasScheduled { runtime.dispatch { self.executeTurns() } }
     }
 
     private func executeTurns() {
