@@ -12,7 +12,7 @@ FSYNC ?= never
 # Of make test-slow-short.
 MINUTES ?= 20
 # Of make search.
-IN ?= calls replay recovery trees spellings reads transactions chats
+IN ?= simulation replay recovery trees spellings reads transactions chats
 SEEDS ?= 2000
 # Of make example.
 NAME = Chairs
@@ -155,13 +155,14 @@ test-jobs-long: setup ## the batteries on jobs at full length: 50 rounds of kill
 	@HOLDFAST_LONG=1 scripts/test.sh --filter HoldfastJobsTests
 
 .PHONY: search search-calls search-replay search-recovery search-trees search-spellings search-reads
-.PHONY: search-transactions search-chats
-search: ## the seeded searches at full length, or some: IN='calls replay recovery trees spellings reads transactions'
+.PHONY: search-transactions search-chats search-simulation
+search: ## the seeded searches at full length, or some: IN='simulation replay recovery trees reads transactions'
 	@$(MAKE) --no-print-directory $(addprefix search-,$(IN))
 
-search-calls: setup
-	@HOLDFAST_SEEDS=$$((5 * $(SEEDS))) scripts/test.sh --filter CallSearch
-	@HOLDFAST_SEEDS=$(SEEDS) scripts/test.sh --filter WaitSearch
+search-calls: SCENARIOS = calls races limits events amnesia
+search-simulation search-calls: setup
+	@scripts/simulate.sh $(SCENARIOS) --seeds $(SEEDS)
+	@scripts/simulate.sh --built $(SCENARIOS) --mutants
 
 search-replay: SEARCH = search/test_replay_search.py
 search-recovery: SEARCH = search/test_recovery_search.py

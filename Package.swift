@@ -737,6 +737,21 @@ if let store = Context.environment["HOLDFAST_TEST_INDEX"] {
     }
 }
 
+// The simulator imports with `@testable`, which a release build refuses. So it is a target only for scripts/build.sh.
+if Context.environment["HOLDFAST_SIMULATOR"] != nil {
+    add(
+        "Tests/Simulation",
+        [
+            program(
+                "simulator",
+                [
+                    "HoldfastAgents", "HoldfastBridge", "HoldfastChaos", "HoldfastHistory", "HoldfastJobs",
+                    "HoldfastLocks", "HoldfastRedis", "HoldfastResources", "HoldfastRunCore", "HoldfastRunStore",
+                    "HoldfastRuntime", "HoldfastWorkflows", "TestWorld", arguments, log, nioCore,
+                ], resources: [.embedInCode("Servers/lockstep.c.txt")])
+        ])
+}
+
 // This program needs libFuzzer, so it is a target only for `make fuzz`.
 if Context.environment["HOLDFAST_FUZZ"] != nil {
     package.targets.append(

@@ -145,6 +145,7 @@ nav:
       - evidence/systems-compared.md
       - evidence/benchmarks.md
       - evidence/chaos-tests.md
+      - evidence/simulation.md
       - evidence/histories.md
   - Reference:
       - Python:

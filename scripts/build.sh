@@ -10,6 +10,7 @@ swift="${SWIFT:-swift}"
 # SwiftPM compiles the manifests of all packages again when a variable changes, and these depend on the caller.
 unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES MFLAGS MAKE_TERMERR MAKE_TERMOUT OLDPWD SHLVL
 unset PYTHONDONTWRITEBYTECODE PYTHONPYCACHEPREFIX
+export HOLDFAST_SIMULATOR=1
 
 if [[ -n "${HOLDFAST_BUILD_FLAGS+set}" ]]; then
     read -ra flags <<<"$HOLDFAST_BUILD_FLAGS"

@@ -13,6 +13,8 @@ PYTHON_PARTS: int = 6
 SHORT_LIST: tuple[str, ...] = ("tests/frameworks/test_released", "LuaTests.")
 """CI runs the slow suites whose names contain one of these, and all that run alone."""
 
+SIMULATE: list[str] = ["scripts/simulate.sh", "--built", "--jobs", "1"]
+
 
 @dataclass(frozen=True)
 class Suite:
@@ -42,7 +44,8 @@ def usual_suites(program: str) -> list[Suite]:
         Suite(f"python-{part + 1}", ["scripts/python-tests.sh", "--core", *files[part::PYTHON_PARTS]], needs_tests=True)
         for part in range(PYTHON_PARTS)
     ]
-    return [swift[0], Suite("models", ["env", "JOBS=1", "docs/model/run.sh", "--short"]), *python, *swift[1:]]
+    models = Suite("models", ["env", "JOBS=1", "docs/model/run.sh", "--short"])
+    return [swift[0], models, *python, Suite("simulation", [*SIMULATE, "--seeds", "5", "--twice"]), *swift[1:]]
 
 
 def tagged_suites(program: str) -> list[Suite]:
@@ -75,6 +78,8 @@ def slow_suites(program: str) -> list[Suite]:
         Suite("tests/alone", ["scripts/python-tests.sh", "--alone"], "alone", needs_tests=True),
         Suite("chaos-smoke", ["scripts/chaos.sh", "smoke", "--quiet"], "alone"),
         Suite("verify-holdfast", [holdfast, "verify", "--adapter", "holdfast"], "alone"),
+        Suite("simulation-search", [*SIMULATE, "--seeds", "300"], "heavy"),
+        Suite("simulation-mutants", [*SIMULATE, "--mutants"], "heavy"),
         Suite("upgrade", ["scripts/test-upgrade.sh"], "heavy", needs_tests=True),
         Suite("api-docs", ["scripts/api-docs.sh", "--check"], "heavy"),
         Suite("other-servers", ["scripts/other-servers.sh", "short"], "heavy"),

@@ -3,6 +3,7 @@ import HoldfastJobs
 import HoldfastRedis
 import HoldfastRunStore
 import HoldfastRuntime
+import LockFaults
 import RedisFixture
 import TestWorld
 import Testing
@@ -28,8 +29,16 @@ import Testing
         _ change: (RedisScript, String, String)?, _ body: @escaping @Sendable (RunFixture) async throws -> Void
     ) async throws {
         try await RunFixture.with { plain in
-            let mutant = change.map { SearchMutant(description: "a protection is missing", rule: .once, change: $0) }
-            let client = try await CallSearchTests.connect(plain.server.configuration, mutant).people
+            let transport = FaultyTransport()
+            if let (script, line, replacement) = change {
+                try #require(script.source.contains(line))
+                func load(_ source: String) async throws -> String {
+                    try await plain.client.send(RedisCommand("SCRIPT", "LOAD", RedisArgument(source))).text ?? ""
+                }
+                let (old, new) = try await (load(script.source), load(script.source.replacing(line, with: replacement)))
+                transport.link(to: plain.server.configuration.address).replace(old, with: new)
+            }
+            let client = RedisClient(plain.server.configuration, transport: transport)
             try await body(RunFixture(server: plain.server, client: client, runs: AgentRuns(client)))
             await client.close()
         }

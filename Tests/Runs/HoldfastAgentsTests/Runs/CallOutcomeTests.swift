@@ -46,6 +46,7 @@ import Testing
     }
 
     @Test(arguments: ["f", "unknown"]) func aJobThatDidNothingIsAFailure(function: String) async throws {
+        struct Refused: Error {}
         try await withJob(function: function, handler: { _ in throw Refused() }) { fixture in
             guard case .failed? = try await outcome(fixture) else { throw Unexpected(try await fixture.events()) }
         }

@@ -1,0 +1,89 @@
+import HoldfastHistory
+import HoldfastJobs
+import HoldfastRedis
+import HoldfastRuntime
+
+@testable import HoldfastChaos
+
+/// Workers execute plain, delayed, failing and dependent jobs, each with one effect under its idempotency key.
+final class JobTrial: @unchecked Sendable {
+    private struct Order: Codable, Sendable {
+        let milliseconds: Int
+        let failsAtFirst: Bool
+        let after: String?
+    }
+
+    private let main: Machine
+    private var keys: Set<String> = []
+    private var done: Set<String> = []
+
+    init(_ main: Machine) { self.main = main }
+
+    func run() async throws {
+        Server(at: "store")
+        let queue = try Queue("effects", client: try main.client(of: "store", scripts: JobScripts.all))
+        let fleet = Fleet(world.draw(1...3), work)
+        let nemesis = Nemesis(
+            [.kill, .pause, .reset, .delay, .cut, .restart, .drift], most: world.draw(1...8),
+            gap: world.pick([100, 600]), lease: WorkerProcess.lease, on: fleet, from: main
+        ) { ["store"] }
+        for number in 0..<world.draw(3...14) {
+            try await enqueue(number, in: queue)
+            try await main.sleep(for: world.milliseconds(0...60))
+        }
+        let deadline = main.now.advanced(by: .seconds(120))
+        try await main.wait(every: .milliseconds(200)) {
+            let counts = try await main.untilAnswered(queue.counts)
+            return counts.unended + counts.deferred == 0 && nemesis.isCalm || main.now > deadline
+        }
+        nemesis.stop()
+        // The mutant `two-step-claim` may have a job in its hands.
+        try await main.wait { try await main.untilAnswered(queue.counts).unended == 0 || main.now > deadline }
+        try await main.untilAnswered(JobWitness(queue: queue, history: main.history).testify)
+        world.judge(.jobs, JobCheck.judge(try History(world.record.history)))
+    }
+
+    private func enqueue(_ number: Int, in queue: Queue) async throws {
+        var options = JobOptions()
+        options.id = try JobID("job-\(number)")
+        options.retry = .init(maximum: 20)
+        options.resultTTL = .forever
+        options.atFront = world.oneIn(6)
+        if world.oneIn(6) { options.start = .after(world.milliseconds(0...2000)) }
+        let after = number > 0 && options.start == nil && world.oneIn(4) ? "job-\(world.draw(0...number - 1))" : nil
+        options.dependencies = try after.map { [try JobID($0)] } ?? []
+        let order: [String: any Encodable] = [
+            "milliseconds": world.draw(0...100), "failsAtFirst": world.oneIn(6), "after": after,
+        ]
+        let job = try NewJob("effect", keywords: order, options: options)
+        let operation = main.history.begin(HistoryFunction.enqueue, [.text("job-\(number)")])
+        _ = try await main.untilAnswered { try await queue.enqueueOnce(job) }
+        main.history.end(operation, .ok)
+    }
+
+    @Sendable private func work(_ machine: Machine) async throws {
+        let process = try WorkerProcess(machine)
+        var handlers = HandlerRegistry()
+        handlers.register("effect") { [self] (order: Order, context: JobContext) in
+            try await machine.sleep(for: .milliseconds(order.milliseconds))
+            if let after = order.after, !done.contains(after) {
+                world.violate(.jobs, "\(context.jobID) has run before \(after), on which it depends")
+            }
+            let key = world.mutant == .keyOff ? context.executionID : context.idempotencyKey(step: "effect")
+            if keys.insert(key).inserted {
+                machine.history.note(.witness, HistoryFunction.effect, [.text(context.jobID.text)])
+            }
+            let isFirst = done.insert(context.jobID.text).inserted
+            if order.failsAtFirst, isFirst { throw Unexpected("it fails once") }
+        }
+        let recorder = JobRecorder(machine.history)
+        try await withThrowingTaskGroup(of: Void.self) { [handlers] group in
+            if world.mutant == .twoStepClaim {
+                group.addTask { try await TwoStepClaim("effects", process.client, runtime: machine).run() }
+            }
+            try await process.run(
+                handlers, queues: ["effects"], concurrency: world.draw(1...4), observe: recorder.record)
+            group.cancelAll()
+        }
+    }
+}
