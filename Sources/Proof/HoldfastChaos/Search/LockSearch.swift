@@ -67,6 +67,16 @@ struct LockSearch: Sendable {
         async let restarted: [ScenePlay.Outcome] = playOnNewServers(restarts, setting, progress)
         record.outcomes += try await runner.play(plan.required, optional: plan.optional, setting)
         record.outcomes += try await restarted
+        // A library that prefers its fastest nodes may no longer use the one at which the command was learned.
+        var tried: Set<Scene> = Set(record.outcomes.map(\.scene))
+        for node in record.nodes {
+            let moved: [Scene] = record.unplayed.map { scene in
+                var scene: Scene = scene
+                scene.strike?.point.node = node
+                return scene
+            }
+            record.outcomes += try await runner.play(moved.filter { tried.insert($0).inserted }, setting)
+        }
         let doubted: Set<Situation> = Set(record.unplayed.map(\.situation))
         let controls: [Scene] = situations.filter(doubted.contains)
             .flatMap { repeatElement(Scene($0), count: Self.controlsPerSituation) }
