@@ -120,9 +120,8 @@ struct Simulator: ParsableCommand {
         if !missed.isEmpty { print("\(batch.scenario): no seed has reached: \(missed.joined(separator: ", "))") }
         let done = Int((last?.seed ?? seed) - seed) + 1
         let rate = Double(done) / began.duration(to: LiveRuntime().now).seconds
-        print(
-            "\(batch.scenario): \(failures) of \(done) seeds have failed, at \((rate * 10).rounded() / 10) seeds a second"
-        )
+        let speed = "\((rate * 10).rounded() / 10) seeds a second"
+        print("\(batch.scenario): \(failures) of \(done) seeds have failed, at \(speed)")
         return failures == 0 && missed.isEmpty
     }
 

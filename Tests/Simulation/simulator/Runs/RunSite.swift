@@ -20,8 +20,8 @@ struct RunSite: Sendable {
     ///
     /// - KEYS: none.
     /// - ARGV: none.
-    /// - Returns: the numbers of jobs that are in queues, in workers or soon due, of slow jobs, of open questions, and of
-    ///   runs that have not ended.
+    /// - Returns: the numbers of jobs that are in queues, in workers or soon due, of slow jobs, of open questions, and
+    ///   of runs that have not ended.
     /// Atomic: a tree with nothing under way is really at rest.
     private static let census = RedisScript(
         name: "simulator.census",

@@ -192,7 +192,8 @@ class Tree:
             self.detached.append(path)
             return
         path = self.paths[above[1].id]
-        self.detached += [f"{path}.{index}" for index, kind in enumerate(self.plan[path]["kinds"]) if kind in FRAMEWORKS]
+        kinds = self.plan[path]["kinds"]
+        self.detached += [f"{path}.{index}" for index, kind in enumerate(kinds) if kind in FRAMEWORKS]
 
     def way_fork(self, info, runs):
         if self.paths[info.id] is not None and info.status != "completed":

@@ -71,12 +71,11 @@ class Drivers:
 
         @functools.cache
         def watched(cursor: Any) -> Any:
-            if not isinstance(cursor, type):
-                return cursor
-
             def execute(*arguments: Any, **named: Any) -> Any:
                 return locate(cursor.execute, *arguments, **named)
 
+            if not isinstance(cursor, type):
+                return cursor
             return type(cursor.__name__, (cursor,), {"execute": execute})
 
         class Connection(psycopg2.extensions.connection):  # type: ignore[misc]
