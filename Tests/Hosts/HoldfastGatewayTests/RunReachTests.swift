@@ -174,7 +174,7 @@ import Testing
                     #expect(try await web.get("/v1/runs/\(id)").json["thread"]?.string == stored)
                 }
                 _ = try await web.form("/runs", "agent=clerk&input=Pay.&id=form")
-                #expect(try await web.post("/v1/runs/of-kim/fork", ["turns": 0]).status == 201)
+                #expect(try await web.post("/v1/runs/form/fork", ["turns": 0]).status == 201)
                 var filter = RunFilter()
                 filter.context = ["customer": "Kim"]
                 #expect(try await runs.find(filter).runs.count == 6)
