@@ -86,7 +86,13 @@ extension RunConcurrency {
                 call('HSET', run(id), 'gate', gate)
                 call('ZADD', slotline(gate), known.created, id)
                 grant(gate, tonumber(ARGV[at + 1]), id)
-                if call('SISMEMBER', slots(gate), id) == 0 then return (at - 4) / 2 end
+                if call('SISMEMBER', slots(gate), id) == 0 then
+                  -- It may have lost only this slot. Waiting with those of later gates could be a deadlock.
+                  for later = at + 2, #ARGV, 2 do
+                    if call('SREM', slots(ARGV[later]), id) == 1 then grant(ARGV[later], tonumber(ARGV[later + 1])) end
+                  end
+                  return (at - 4) / 2
+                end
               end
             end
             return 0

@@ -42,6 +42,25 @@ import Testing
         }
     }
 
+    /// A run that seemed abandoned has lost its customer's slot, and still has the agent's.
+    @Test func twoRunsNeverWaitForEachOthersSlot() async throws {
+        try await RunFixture.with { fixture in
+            var limited = try Agent.scripted([], .init(say: "end"))
+            limited.concurrency = RunConcurrency(runs: 1, perContext: ["customer": 1])
+            let (agent, keys) = (limited, fixture.runs.keys)
+            let queue = RedisArgument(keys.queue(fixture.runs.queue))
+            for id in ["late", "next"] { try await fixture.runs.start(RunRequest(of: "ann"), id: id) }
+            let job = try #require(try await fixture.client.send(RedisCommand("LPOP", queue)).text)
+            try #require(job.contains("late"))
+            try await fixture.client.send(RedisCommand("SADD", RedisArgument("\(keys.prefix):hf:slots:test"), "late"))
+            try await fixture.serving({ _ in agent }) {
+                try await fixture.until(.waiting, id: "next")
+                try await fixture.client.send(RedisCommand("RPUSH", queue, RedisArgument(job)))
+                for id in ["late", "next"] { try await fixture.until(.completed, id: id) }
+            }
+        }
+    }
+
     @Test func aRunThatWaitsForItsChildFreesItsSlot() async throws {
         try await RunFixture.with { fixture in
             let ask = AnyTool.agent(name: "ask", description: "Asks.", agent: "test", runs: fixture.runs)
