@@ -111,10 +111,3 @@ extension RunStore {
             return reply
             """)
 }
-
-extension Runtime {
-    /// How long a run may pause without giving up its worker.
-    package func pauseOnWorker(usually span: Duration) -> Duration {
-        (self as? TestClock)?.isSkipping == true ? .zero : span
-    }
-}

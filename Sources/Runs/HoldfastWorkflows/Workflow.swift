@@ -48,10 +48,10 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
 
     package var program: RunProgram {
         var program = RunProgram(limits: limits) { driver, request in
-            let result = await CodeExecution.run(name, on: driver, around: aroundSteps) { execution in
+            let result = await CodeExecution.run(name, on: &driver, around: aroundSteps) { execution in
                 await end(of: WorkflowRun(execution, context: request.context), request.input)
             }
-            if refusalNames == nil, await driver.hasUndos { warnOfMissingRefusals() }
+            if refusalNames == nil, driver.hasUndos { warnOfMissingRefusals() }
             return result
         }
         program.kind.cleansUp = true

@@ -4,11 +4,11 @@ extension WorkflowRun {
     /// Adds a piece of text to the run's stream, without waiting for the store. A replay does not repeat it.
     ///
     /// Call this between steps. Inside a step it does the same as `ToolContext.emit(text:)`.
-    public func emit(text: String) { driver.output.emit(text: text) }
+    public func emit(text: String) { environment.output.emit(text: text) }
 
     /// Adds an event of your own to the run's stream, like ``emit(text:)``.
     /// - Throws: `RunError.invalid` unless the name has 1 to 100 bytes, and the data at most 64 KiB.
-    public func emit(_ name: String, _ data: JSONValue = .null) throws(RunError) { try driver.output.emit(name, data) }
+    public func emit(_ name: String, _ data: JSONValue = .null) throws(RunError) { try environment.output.emit(name, data) }
 
     /// Waits without a worker for the next event with this name; see `AgentRuns.send`. An event that came earlier has
     /// been kept.

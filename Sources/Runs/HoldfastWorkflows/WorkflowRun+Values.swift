@@ -5,10 +5,10 @@ public import HoldfastRuntime
 /// Values that each execution of the code gets alike, because they are steps.
 extension WorkflowRun {
     /// The time of the schedule for which the run was started. Nil if no schedule has started it.
-    public var due: WallTime? { driver.due }
+    public var due: WallTime? { environment.due }
 
     /// The time at which the run first came to this line.
-    public func now() async throws -> WallTime { WallTime(microseconds: try await perform(.now(driver.runtime))) }
+    public func now() async throws -> WallTime { WallTime(microseconds: try await perform(.now(environment.runtime))) }
 
     /// A random UUID.
     public func uuid() async throws -> UUID {
@@ -29,7 +29,7 @@ extension WorkflowRun {
     }
 
     private func draw() async throws -> [UInt8] {
-        let text: String = try await perform(.randomDigits(driver.runtime))
+        let text: String = try await perform(.randomDigits(environment.runtime))
         let digits: [Int] = text.compactMap(\.hexDigitValue)
         return stride(from: 0, to: digits.count - 1, by: 2).map { UInt8(digits[$0] << 4 | digits[$0 + 1]) }
     }

@@ -18,9 +18,9 @@ public struct WorkflowRun: Sendable {
         self.context = context
     }
 
-    var driver: StepDriver { execution.driver }
+    var environment: WorkflowEnvironment { execution.environment }
 
-    public var id: String { driver.run }
+    public var id: String { environment.run }
 
     /// Executes a step without arguments once, and returns its recorded result from then on.
     ///

@@ -78,11 +78,12 @@ extension BridgeSession {
         )
         let execution: RemoteExecution = RemoteExecution(for: request.id, mode, StepContext(peer: peer, runs: runs))
         var program: RunProgram = RunProgram { [executions, executor, peer] driver, wanted in
-            peer.observe(.entered(run: driver.run))
-            defer { peer.observe(.left(run: driver.run)) }
+            let run = driver.run
+            peer.observe(.entered(run: run))
+            defer { peer.observe(.left(run: run)) }
             // A worker calls its handlers on the global pool, from where each message would need another thread.
             return await withTaskExecutorPreference(executor) {
-                await execution.run(driver, wanted, number: executions.add(execution))
+                await execution.run(&driver, wanted, number: executions.add(execution))
             }
         }
         (program.kind, program.executor) = (code.kind, executor)

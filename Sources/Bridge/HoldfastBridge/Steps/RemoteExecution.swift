@@ -126,7 +126,7 @@ final class RemoteExecution: Sendable {
 
     private struct State {
         /// Nil before the code begins, and once it can take no more steps.
-        var open: (driver: StepDriver, channel: StepChannel)?
+        var open: StepChannel?
         /// The request with which the client has ended the code. It gets the attempts of undos.
         var end: (request: Int64, RunEnd)?
         /// The steps that clean up and have no reply yet. The first one is being made.
@@ -150,7 +150,7 @@ final class RemoteExecution: Sendable {
     var output: RemoteOutput? { state.withLock { $0.output } }
 
     /// Nil before the code begins, and once it can take no more steps.
-    var begun: (driver: StepDriver, channel: StepChannel)? { state.withLock { $0.open } }
+    var begun: StepChannel? { state.withLock { $0.open } }
 
     /// - Parameter request: The request that gets the events of this execution.
     init(for request: Int64, _ mode: Mode, _ context: StepContext) {
@@ -160,12 +160,13 @@ final class RemoteExecution: Sendable {
     /// If the lease has just run out, this waits until the worker has renewed it or has left the run. So code that is
     /// told no cannot fail the run any more.
     func isOwner(unlessCancelled: Bool) async throws -> Bool {
-        while let (driver, channel) = state.withLock({ $0.open }) {
+        while let channel = state.withLock({ $0.open }) {
+            let environment = channel.environment
             // The code must not fail because the store is away. Its next step learns of a cancellation too.
-            if unlessCancelled, (try? await context.runs.isCancelled(driver.run)) == true { return false }
-            if unlessCancelled, try await !driver.checkBudget(channel) { return false }
-            if driver.hasLease { return true }
-            try await driver.runtime.sleep(for: .milliseconds(10))
+            if unlessCancelled, (try? await context.runs.isCancelled(environment.run)) == true { return false }
+            if unlessCancelled, await !channel.checkBudget() { return false }
+            if environment.hasLease { return true }
+            try await environment.runtime.sleep(for: .milliseconds(10))
         }
         return false
     }
@@ -177,7 +178,7 @@ final class RemoteExecution: Sendable {
             if let order = order(fields, for: request) { message.steps.append((request, order)) }
         }
         let isTaken: Bool = state.withLock { [message] state in
-            guard let channel = state.open?.channel else { return false }
+            guard let channel = state.open else { return false }
             var wanted: CodeMessage = message
             // After the end of the code, only its cancellations still count.
             if state.end != nil { wanted.steps = [] }
@@ -193,7 +194,7 @@ final class RemoteExecution: Sendable {
         let isTaken: Bool = state.withLock { state in
             guard mode.cleansUp, !state.hasLeft, state.end == nil else { return false }
             state.cleanups.append((request, order))
-            state.open?.channel.news.signal()
+            state.open?.news.signal()
             return true
         }
         if isTaken { unwinding.signal() } else { peer.fail(request, .suspended) }
@@ -211,7 +212,7 @@ final class RemoteExecution: Sendable {
             }
             return try context.order(fields, for: request) { [self] place in
                 let current: State = state.withLock { $0 }
-                return current.open?.channel.request(at: place) ?? current.cleanups.first?.request
+                return current.open?.request(at: place) ?? current.cleanups.first?.request
                     ?? current.end?.request
             }
         } catch {
@@ -235,19 +236,19 @@ final class RemoteExecution: Sendable {
         return try? context.undo(Fields(found), arguments, of: nil, for: number) { _ in request }
     }
 
-    func vacateSuspectPlace() async { await state.withLock { $0.open?.driver }?.vacateSuspectPlace() }
+    func vacateSuspectPlace() async { await state.withLock { $0.open }?.environment.vacateSuspectPlace() }
 
-    func report(_ turn: ReportedTurn) { state.withLock { $0.open?.channel }?.post(turn) }
+    func report(_ turn: ReportedTurn) { state.withLock { $0.open }?.post(turn) }
 
-    func report(_ answer: CallbackAnswer) { state.withLock { $0.open?.channel }?.post(answer) }
+    func report(_ answer: CallbackAnswer) { state.withLock { $0.open }?.post(answer) }
 
-    func noteStuck(inquiry: Int) { state.withLock { $0.open?.channel }?.noteStuck(inquiry: inquiry) }
+    func noteStuck(inquiry: Int) { state.withLock { $0.open }?.noteStuck(inquiry: inquiry) }
 
     func isPatched(_ name: String) throws(BridgeError) -> Bool {
         if mode.keepsCheckpoints {
             throw BridgeError(.invalid, "a run with checkpoints has no patches, because it does not replay its code")
         }
-        guard let channel = state.withLock({ $0.open?.channel }) else { throw .suspended }
+        guard let channel = state.withLock({ $0.open }) else { throw .suspended }
         return channel.isPatched(name)
     }
 
@@ -256,7 +257,7 @@ final class RemoteExecution: Sendable {
             guard !state.hasLeft, state.end == nil else { return false }
             state.end = (request, end)
             state.findsUndos = findsUndos
-            state.open?.channel.finish(end)
+            state.open?.finish(end)
             return true
         }
         if isAwaited { unwinding.signal() } else { peer.reply(to: request, .null) }
@@ -264,7 +265,7 @@ final class RemoteExecution: Sendable {
 
     /// Does nothing in the execution of another run.
     func leave(_ run: String, because reason: String) {
-        guard let (driver, channel) = state.withLock({ $0.open }), driver.run == run else { return }
+        guard let channel = state.withLock({ $0.open }), channel.environment.run == run else { return }
         channel.finish(RunEnd(changed: reason))
     }
 
@@ -277,16 +278,16 @@ final class RemoteExecution: Sendable {
     }
 
     /// Has the client execute the code, and passes its steps to the journal.
-    func run(_ driver: StepDriver, _ wanted: RunRequest, number: Int64) async -> RunEnd {
-        let channel: StepChannel = await driver.channel(
+    func run(_ driver: inout StepDriver, _ wanted: RunRequest, number: Int64) async -> RunEnd {
+        let channel = driver.openChannel(
             isIndependent: mode.isIndependent, keepsCheckpoints: mode.keepsCheckpoints,
             isInspected: peer.isInspected.load(ordering: .relaxed)
         ) { [peer, request] in peer.send($0, execution: number, of: request) }
-        let token: Int64 = await driver.token
-        let answers = await driver.answers
+        let environment = channel.environment
+        let token = driver.token
         let parameters: JSONValue = wanted.kind?.parameters.map { .texts($0) } ?? .null
         let trace: [String: String] = (TraceCarrier.current() ?? wanted.trace)?.headers ?? [:]
-        state.withLock { ($0.open, $0.token, $0.output) = ((driver, channel), token, RemoteOutput(driver)) }
+        state.withLock { ($0.open, $0.token, $0.output) = (channel, token, RemoteOutput(environment)) }
         state.withLock { $0.isOfEarlierRun = wanted.kind?.revision == 0 }
         peer.tell(
             "execute", to: request,
@@ -298,22 +299,22 @@ final class RemoteExecution: Sendable {
                 "original_thread": .text(wanted.originalThread), "framework": .text(wanted.kind?.framework),
                 "due": wanted.due.map { .number($0.seconds) } ?? .null,
                 "context": .object(wanted.context.all.mapValues { .string($0) }),
-                "answers": answers.map(JSONValue.object) ?? .null,
-                "unfit_requests": .texts(driver.unfitRequests.sorted()),
+                "answers": driver.answers.map(JSONValue.object) ?? .null,
+                "unfit_requests": .texts(environment.unfitRequests.sorted()),
                 "masks": .array(
-                    driver.mask.forms.map { [.string($0.text), .string($0.mask)] }),
+                    environment.mask.forms.map { [.string($0.text), .string($0.mask)] }),
             ])
-        if mode.isAbortedAtStop { driver.stop.notify(unwinding) }
-        var isStopped: Bool { mode.isAbortedAtStop && driver.stop.isRequested }
+        if mode.isAbortedAtStop { environment.stop.notify(unwinding) }
+        var isStopped: Bool { mode.isAbortedAtStop && environment.stop.isRequested }
         // The steps that the code has left behind must end before the run does.
         var isSettled: Bool = false
         while !isSettled, channel.end != nil || !Task.isCancelled {
             isSettled = channel.end != nil
-            guard (try? await driver.advance(channel)) != nil else { break }
+            guard (try? await driver.advance()) != nil else { break }
             if isStopped || state.withLock({ !$0.cleanups.isEmpty }) { break }
-            if channel.end == nil { await channel.news.wait(until: channel.deadline, driver.runtime) }
+            if channel.end == nil { await driver.wait() }
         }
-        close(begun: mode.cleansUp ? await driver.unwind(channel) : [])
+        close(begun: mode.cleansUp ? driver.unwind() : [])
         while !Task.isCancelled {
             if let (request, order) = state.withLock({ $0.cleanups.first }) {
                 let result: StepResult? = await driver.cleanUp(order)
@@ -322,7 +323,7 @@ final class RemoteExecution: Sendable {
             } else if isStopped || state.withLock({ $0.end != nil }) {
                 break
             } else {
-                await unwinding.wait()
+                await driver.wait(for: unwinding)
             }
         }
         if let end = state.withLock({ $0.end?.1 }) { return channel.end.flatMap { $0.isChanged ? $0 : nil } ?? end }
@@ -333,7 +334,7 @@ final class RemoteExecution: Sendable {
     }
 
     private func close(begun: Set<Int64>? = nil) {
-        suspend(state.withLock { $0.open.take()?.channel.close() ?? [] }, begun: begun)
+        suspend(state.withLock { $0.open.take()?.close() ?? [] }, begun: begun)
     }
 
     /// - Parameter begun: The requests whose steps may have acted. The code may ask for the others again, to clean up.

@@ -35,12 +35,12 @@ final class RemoteExecutions: Sendable {
         try await execution(of: message)?.isOwner(unlessCancelled: message.flag("unless_cancelled")) == true
     }
 
-    /// See ``StepDriver/unlessCancelled(_:isWaiting:_:)``.
+    /// See ``StepChannel/unlessCancelled(isWaiting:_:)``.
     func unlessCancelled(
         _ execution: Int64, isWaiting: @Sendable () -> Bool, _ wait: @escaping @Sendable () async throws -> JSONValue
     ) async throws -> JSONValue {
-        guard let (driver, channel) = state.withLock({ $0.open[execution] })?.begun else { return try await wait() }
-        guard let value = try await driver.unlessCancelled(channel, isWaiting: isWaiting, wait) else {
+        guard let channel = state.withLock({ $0.open[execution] })?.begun else { return try await wait() }
+        guard let value = try await channel.unlessCancelled(isWaiting: isWaiting, wait) else {
             throw BridgeError.suspended
         }
         return value

@@ -8,7 +8,7 @@ final class RemoteOutput: Sendable {
     private let writer: StreamWriter
     private let parts: Mutex<[String: StreamPart]> = Mutex([:])
 
-    init(_ driver: StepDriver) { (code, writer) = (driver.output, driver.stream) }
+    init(_ environment: WorkflowEnvironment) { (code, writer) = (environment.output, environment.stream) }
 
     /// - Parameter key: Nil for the code between steps.
     func part(_ key: String?) -> StreamPart {

@@ -1,16 +1,6 @@
 import HoldfastRuntime
 import Synchronization
 
-// In a call, these round trips wait for each other:
-//
-// - with an effect. Before its function: journal, witness. After it: none, because the result goes with the next
-//   write.
-// - with a free `lock`, from Python. Before its function: journal, then witness and lock together. After it: none.
-// - with `writes`. Before its function: lock, claim, journal, witness. After it: journal.
-//
-// The journal must precede the witness, or a crash between them would look like a store that has lost a write. It must
-// also hold the claim before the call begins.
-
 /// An attempt that has ended.
 struct AttemptEnd: Sendable {
     let attempt: AgentLoop.PlannedCall
@@ -19,42 +9,8 @@ struct AttemptEnd: Sendable {
     var digests: [String: String] = [:]
 }
 
-/// Chooses, announces and settles the attempts of calls.
+/// Advances single calls as the ``CallTable`` says, and records the starts and the ends of their attempts.
 extension CallExecutor {
-    /// The work that may begin now.
-    struct Choice {
-        var attempts: [AgentLoop.PlannedCall] = []
-        var lookUps: [Int] = []
-        /// The next time at which a call or a look-up is repeated.
-        private(set) var retry: Instant?
-
-        mutating func retry(at time: Instant?) { if let time { retry = min(retry ?? time, time) } }
-    }
-
-    /// Divides the chosen attempts into those that have all they need, and those that must be checked first. Frees the
-    /// locks of calls that were prepared, and cannot begin after all.
-    mutating func prepare(
-        _ chosen: [AgentLoop.PlannedCall], _ orders: [CallOrder], _ passed: inout [Int: CallAccess]
-    ) async -> (attempts: [AgentLoop.PlannedCall], checks: [(index: Int, check: WriteCheck)]) {
-        for index in passed.keys where !chosen.contains(where: { $0.context.index == index }) {
-            passed[index] = nil
-            await host.locks.release(state.calls.place(index))
-        }
-        var (attempts, checks): ([AgentLoop.PlannedCall], [(index: Int, check: WriteCheck)]) = ([], [])
-        for var attempt in chosen {
-            let index: Int = attempt.context.index
-            if passed[index] == nil, let check = check(of: index, orders[index]) {
-                polled.markPolled(state.calls.place(index))
-                checks.append((index, check))
-                continue
-            }
-            if passed[index] == nil { passed[index] = await access(of: index, orders[index]) }
-            attempt.context.access = passed[index]
-            attempts.append(attempt)
-        }
-        return (attempts, checks)
-    }
-
     func work(of attempt: AgentLoop.PlannedCall, _ order: CallOrder) -> @Sendable () async -> AttemptEnd {
         let isRetry = state.calls[attempt.context.index].failures > 0
         let runner: ToolRunner = ToolRunner(
@@ -88,114 +44,47 @@ extension CallExecutor {
         }
     }
 
-    /// Writes the attempts, and all that happened before, before any of them can take effect. The pure steps of a
-    /// workflow need not wait for that.
-    /// - Returns: false if the attempts must not begin, because the store had news that may forbid them.
-    mutating func announce(_ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]) async throws(RunError)
-        -> Bool
-    {
-        let events: [JournalEvent] = attempts.flatMap { attempt -> [JournalEvent] in
-            let index: Int = attempt.context.index
+    /// The entries with which attempts begin.
+    func startEntries(of attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]) -> [JournalEvent] {
+        attempts.flatMap { attempt -> [JournalEvent] in
+            let index = attempt.context.index
             let called = JournalEvent(
                 .called(state.calls.place(index), attempt: attempt.context.attempt),
                 effect: effectNote(of: index, orders[index]))
             return senderEntry(of: attempt).map { [JournalEvent($0), called] } ?? [called]
         }
-        let hasEffects: Bool = attempts.contains { $0.tool.effect != .pure }
-        let mustWait: Bool = hasEffects || state.calls.caller == .model
-        guard mustWait || journal.hasPending && writeTime <= runtime.now else {
-            for event in events { record(event) }
-            return true
-        }
-        let answer: RunJournal.Answer = try await journal.commit(
-            unlessWoken: events, checksControls: hasEffects, summary: state.summary)
-        guard case .written = answer else {
-            apply(try await journal.news())
-            return false
-        }
-        for entry in events { state.apply(entry, at: runtime.wallTime) }
-        // A write that was repeated after a lost reply may have been overtaken by a cancellation.
+    }
+
+    /// - Returns: false if nothing was written, because the store had news that may forbid the attempts.
+    mutating func commitStarts(_ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]) async throws(RunError)
+        -> Bool
+    {
+        let entries = startEntries(of: attempts, orders)
+        let answer = try await journal.commit(
+            unlessWoken: entries, checksControls: attempts.contains { $0.tool.effect != .pure }, summary: state.summary)
+        if answer == .written { for entry in entries { state.apply(entry, at: runtime.wallTime) } }
         apply(try await journal.news())
-        guard Task.isCancelled || state.calls.cancellation != nil else {
-            return try await passWitness(attempts, orders)
-        }
-        for context in attempts.map(\.context) {
-            record(.deferred(state.calls.place(context.index), .until(runtime.wallTime), attempt: context.attempt))
-        }
-        return false
+        return answer == .written
     }
 
-    /// Advances the calls that are not running, and chooses those that the `CallSchedule` lets begin.
-    /// - Parameter agenda: The calls to look at when no more attempts can begin, so that a person gets all questions
-    ///   at once.
-    mutating func choose(
-        from source: some CallSource<State>, _ running: Set<Int>, _ agenda: inout CallAgenda
-    ) async throws(RunError) -> Choice {
-        if mustStop { return Choice() }
-        let (orders, width): ([CallOrder], Int) = (source.orders, max(1, source.width))
-        if polled.wakes != journal.wakes { agenda.first = 0 }
-        if agenda.alarm.map({ $0 <= runtime.wallTime }) == true { (agenda.first, agenda.alarm) = (0, nil) }
-        defer { agenda.first = .max }
-        polled.begin(wakes: journal.wakes)
-        if source.hasAnswers { try await askPermissions(orders, running) }
-        schedule.beginPass(state.calls, orders, free: width - running.count, hasAnswers: source.hasAnswers)
-        var choice: Choice = Choice()
-        for index in state.calls.openIndexes where state.calls[index].outcome == nil {
-            if schedule.isFull, agenda.first == .max { break }
-            if schedule.isFull, index < agenda.first { continue }
-            let order: CallOrder = orders[index]
-            let action: CallTable.Action? = running.contains(index) ? nil : try await advance(index, order)
-            let stage: CallSchedule.Stage = schedule.stage(
-                of: index, order, readiness(of: index, for: action), names: names(of: index, order), in: state.calls,
-                now: runtime.now)
-            switch (stage, action) {
-            case (.begins, .begin(let arguments)): choice.attempts.append(attempt(index, order, arguments))
-            case (.leftOut(let reason), _): try await note(state.calls.end(index, order, .failed(reason)), index)
-            case (_, .lookUp): choice.lookUps.append(index)
-            case (_, .wait): choice.retry(at: endOfShortPause(of: index, order))
-            default: break
-            }
-            if let due = state.calls[index].due, due > runtime.wallTime { agenda.wake(at: due) }
-        }
-        choice.retry(at: schedule.nextPass(state.calls, now: runtime.now))
-        return mustStop ? Choice() : choice
+    /// Records that the code has cancelled a step. Its attempt may still end, and the result is recorded then.
+    mutating func recordWithdrawal(of place: CallPlace) {
+        guard !state.calls[place].isWithdrawn else { return }
+        machine.polled.reset(place)
+        record(.withdrawn(place))
     }
 
-    private func readiness(of index: Int, for action: CallTable.Action?) -> CallSchedule.Readiness {
-        guard case .begin = action else { return .notReady }
-        // A call that was blocked is checked again only after its run has been woken, or after its pause.
-        let isBlocked: Bool = state.calls[index].blockage.map { $0.until > runtime.wallTime } == true
-        return isBlocked && polled.wasPolled(state.calls.place(index)) ? .blockedByOtherRun : .ready
-    }
-
-    /// When a call or its look-up is repeated, if the run stays on its worker until then.
-    private func endOfShortPause(of index: Int, _ order: CallOrder) -> Instant? {
-        let end: Instant
-        switch state.calls[index].stage {
-        case .retrying(let time): end = runtime.instant(of: time)
-        case .lookingUp(let plan): end = runtime.instant(of: plan.due ?? runtime.wallTime)
-        default: return nil
-        }
-        let longest: Duration = order.blocksCode ? shortWait : runtime.pauseOnWorker(usually: .seconds(5))
-        return runtime.now.duration(to: end) <= longest ? end : nil
-    }
-
-    /// Asks all questions of the open answers, because their other calls depend on them.
-    private mutating func askPermissions(_ orders: [CallOrder], _ running: Set<Int>) async throws(RunError) {
-        for index in state.calls.openIndexes where !running.contains(index) {
-            switch state.calls[index].stage {
-            case .ready where orders[index].tool.approval.isNeeded(for: orders[index].arguments), .decided:
-                _ = try await advance(index, orders[index])
-            default: break
-            }
-        }
+    /// Records that the call was just put off because a server is away.
+    mutating func recordOutage(of index: Int) {
+        guard case .deferred(.until(let time, let reason?)) = state.calls[index].stage else { return }
+        record(.blocked(state.calls.place(index), Blockage(reason: reason, run: nil, until: time, obstacle: .outage)))
     }
 
     /// Does what the table says, until the call waits or could begin an attempt or a look-up.
-    private mutating func advance(_ index: Int, _ order: CallOrder) async throws(RunError) -> CallTable.Action {
+    mutating func advance(_ index: Int, _ order: CallOrder) async throws(RunError) -> CallTable.Action {
         guard try await findNames(index, order) else { return .wait }
         if state.calls[index].isWithdrawn, case .deferred(let wait) = state.calls[index].stage,
-            !polled.wasPolled(state.calls.place(index))
+            !machine.polled.wasPolled(state.calls.place(index))
         {
             try await store.cancel(wait, of: run, at: state.calls.keyPlace(of: index), reason: "its step was cancelled")
         }
@@ -218,7 +107,7 @@ extension CallExecutor {
                     host.observe(.toolFailed(state.calls[index].wanted, context, message: message))
                 }
             case .poll(let wait):
-                guard polled.isDue(state.calls.place(index)), let result = try await result(of: wait, index, order.tool)
+                guard machine.polled.isDue(state.calls.place(index)), let result = try await result(of: wait, index, order.tool)
                 else { return .wait }
                 observe(result.reads, index, order)
                 // Work that this run has cancelled, now or in an earlier generation, may owe that to a bug.
@@ -246,7 +135,7 @@ extension CallExecutor {
         return try await source.observing(take)
     }
 
-    private func attempt(_ index: Int, _ order: CallOrder, _ arguments: JSONValue) -> AgentLoop.PlannedCall {
+    func attempt(_ index: Int, _ order: CallOrder, _ arguments: JSONValue) -> AgentLoop.PlannedCall {
         AgentLoop.PlannedCall(
             call: state.calls[index].wanted, tool: mask.protect(named(index, order).tool), arguments: arguments,
             context: context(of: index, order))
@@ -280,8 +169,6 @@ extension CallExecutor {
     }
 
     mutating func ended(_ end: AttemptEnd, _ order: CallOrder) async throws(RunError) {
-        // An attempt that the worker has cut off stays recorded as begun. The next worker decides by its effect.
-        if case .unknown = end.outcome, Task.isCancelled { return }
         observe(end, order)
         if let verdict = end.attempt.context.access?.findings.withLock({ $0.verdict }),
             try await escalate(verdict, end.attempt.context.index, order)
@@ -346,7 +233,7 @@ extension CallExecutor {
         case (.ended, .asking): marks = [.closesQuestion(place)]
         case (.deferred(_, let wait, _), _):
             marks = try await store.follow(wait, for: run, at: state.calls.keyPlace(of: index))
-            polled.reset(place)
+            machine.polled.reset(place)
         default: break
         }
         if case .asked = entry.event { await flushOutput() }

@@ -7,12 +7,10 @@ extension CallExecutor {
 
     /// Judges the attempts by the controls that this process knows, and reserves their shares of caps. The store
     /// confirms those controls when it records the attempts.
-    /// - Parameter passed: Loses each call that must wait, so that its reads are checked again when it goes on.
-    /// - Returns: nil if the attempts must be chosen again.
-    mutating func passControls(
-        _ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder], _ passed: inout [Int: CallAccess]
-    ) async throws(RunError) -> [AgentLoop.PlannedCall]? {
-        guard !journal.controls.isEmpty, let request = state.request else { return attempts }
+    mutating func applyControls(
+        _ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]
+    ) async throws(RunError) -> ExecutorStateMachine.Event {
+        guard let request = state.request else { return .permitted(attempts) }
         var attempts: [AgentLoop.PlannedCall] = attempts
         for (number, attempt) in attempts.enumerated() {
             let index: Int = attempt.context.index
@@ -22,14 +20,13 @@ extension CallExecutor {
                 of: journal.controls, on: index, orders[index], in: request)
             if case .begin(let claims, let rowCheck) = ruling {
                 attempts[number].context.rowCheck = rowCheck
-                if try await noteReservation(of: claims, index) { return nil }
+                if try await noteReservation(of: claims, index) { return .declined }
                 guard let (claim, total) = try await reserve(claims, index) else { continue }
                 ruling = .record(state.calls.question(beyond: claim, total: total, index, orders[index]))
             }
-            if try await follow(ruling, index, orders[index]) { passed[index] = nil }
-            return nil
+            return try await follow(ruling, index, orders[index]) ? .held(index) : .declined
         }
-        return attempts
+        return .permitted(attempts)
     }
 
     /// Nil for a call that no list of effects shows.
@@ -106,7 +103,7 @@ extension CallExecutor {
             guard try await journal.confirmControls(isHeld: true) else { return false }
             let until = runtime.wallTime.advanced(by: Self.longestHold)
             let blockage = Blockage(reason: reason, run: nil, until: until, obstacle: .hold)
-            polled.markPolled(place)
+            machine.polled.markPolled(place)
             let note = EffectNote(index, order, in: state.calls, mask: mask)
             try await pause(index, with: JournalEvent(.blocked(place, blockage), effect: note))
         case .record(let entry):

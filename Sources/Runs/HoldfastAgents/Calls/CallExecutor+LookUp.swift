@@ -45,8 +45,6 @@ extension CallExecutor {
     }
 
     mutating func lookedUp(_ end: LookUpEnd, _ order: CallOrder) async throws(RunError) {
-        // A look-up that the worker has cut off says nothing. The next worker repeats it.
-        if case .uncertain = end.answer, Task.isCancelled { return }
         let isGone: Bool = state.calls[end.index].lookUp.sender.map(host.processes.hasEnded) == true
         let entries: [JournalEvent] = state.calls.events(
             after: end.answer, end.index, order, began: end.began, isSenderGone: isGone, now: runtime.wallTime)

@@ -1,3 +1,4 @@
+import HoldfastJobs
 import HoldfastLocks
 import HoldfastRuntime
 
@@ -33,8 +34,8 @@ struct RunHost: Sendable {
 
 /// Executes the calls of a run in a worker, and writes what happens to the journal. Nothing else starts an effect.
 ///
-/// Every event is both applied and written, so the state depends on the journal alone. ``CallTable`` decides; agents
-/// and workflows only say which calls come next.
+/// Every event is both applied and written, so the state depends on the journal alone. The ``CallTable`` and the
+/// ``ExecutorStateMachine`` decide; agents and workflows only say which calls come next.
 struct CallExecutor<State: RunProjection>: Sendable {
     /// Events are written together with later ones that come within this time.
     static var writeDelay: Duration { .milliseconds(2) }
@@ -48,17 +49,15 @@ struct CallExecutor<State: RunProjection>: Sendable {
     private let end: Instant?
     /// When the pending events are written at the latest while calls are running.
     var writeTime: Instant = Instant(nanoseconds: .max)
-    var polled: PolledCalls = PolledCalls()
-    /// As of the last exchange with the ``CallSource``.
-    var code: CodeStatus = CodeStatus()
-    /// Whether the code has unwound while attempts ran, so that only another execution can go on.
-    var hasCodeLeft: Bool = false
-    /// Whether the run pauses between attempts, and others want its slot.
-    var isSlotWanted: Bool = false
+    var machine: ExecutorStateMachine
+    /// Is signalled when a task ends, the code has something to say, or the store announces a cancellation.
+    let news = WakeUp()
+    let timer: WakeTimer
+    /// The runtime, if a test can make it skip time.
+    let testClock: TestClock?
     /// The type of the error after which a call was last put off.
     var lastErrorType = ""
     var repeats: RepeatGuard = RepeatGuard()
-    var schedule: CallSchedule
     var witness: WitnessedRun?
     /// For each key of a ``ReadSet``, its part of ``Rechecker/steps``.
     var readingSteps: [String: [String: Rechecker.Step]] = [:]
@@ -83,7 +82,10 @@ struct CallExecutor<State: RunProjection>: Sendable {
         codeOutput = stream.codePart()
         self.timeLimit = [timeLimit, self.state.request?.inherited?.timeLimit].compactMap(\.self).min()
         end = self.timeLimit.map { host.runtime.now.advanced(by: $0 - RunClock.active(entries)) }
-        schedule = CallSchedule(self.state.calls, now: host.runtime.now)
+        machine = ExecutorStateMachine(self.state.calls, isOnWorker: host.hasBacklog != nil, now: host.runtime.now)
+        timer = WakeTimer(host.runtime)
+        testClock = host.runtime as? TestClock
+        host.stop.notify(news)
     }
 
     var run: String { journal.run }
@@ -96,7 +98,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
     var timeLimitReason: String { "\(StopReason.timeLimit(timeLimit ?? .zero))" }
 
     /// Whether this worker must start nothing new, and hand the run on.
-    var isLeaving: Bool { Task.isCancelled || host.isStopping() || hasCodeLeft }
+    var isLeaving: Bool { Task.isCancelled || host.isStopping() || machine.hasCodeLeft }
 
     /// - Parameter opening: The messages before the first answer, if the run is new.
     mutating func begin(opening: [Message]? = nil) async throws(RunError) {
@@ -166,6 +168,11 @@ struct CallExecutor<State: RunProjection>: Sendable {
         }
         apply(try await journal.news())
         return false
+    }
+
+    mutating func unpark() async throws(RunError) {
+        if host.isParked { try await journal.unpark() }
+        host.isParked = false
     }
 
     /// Lets an interrupted run wait until somebody resumes it.

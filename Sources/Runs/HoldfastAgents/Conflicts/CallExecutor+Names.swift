@@ -93,8 +93,6 @@ extension CallExecutor {
                 if !order.tool.rules.mayOutliveAttempt { UncheckedWrites.warn(of: order.tool.name, doubt) }
             }
             return access
-        // A check that the worker has cut off says nothing.
-        case _ where Task.isCancelled: await host.locks.release(place)
         case .stale(let conflict, let observation):
             note(observation, index)
             try await refuse(index, order, conflict)

@@ -118,5 +118,5 @@ extension CallExecutor {
 }
 
 extension ToolOutcome {
-    fileprivate var isSuccess: Bool { if case .succeeded = self { true } else { false } }
+    var isSuccess: Bool { if case .succeeded = self { true } else { false } }
 }

@@ -1,40 +1,46 @@
 package import HoldfastRuntime
 import Synchronization
 
-/// Connects code that asks for steps from several tasks with the driver of its run. Any thread may use it.
+/// Connects code that asks for steps from several tasks with the ``StepDriver`` of its run. Any thread may use it.
 ///
-/// Recorded steps get their replies at once. For the others, somebody must call ``StepDriver/advance(_:)`` after each
-/// signal of ``news``, and at the ``deadline``.
+/// Recorded steps get their replies at once, and the others from the driver. The channel never reaches the journal.
 package final class StepChannel: Sendable {
-    package let news: WakeUp = WakeUp()
+    package let environment: WorkflowEnvironment
+    /// Wakes the driver.
+    package let news: WakeUp
     let isIndependent: Bool
     /// Code with checkpoints does not ask for a step again, so the store must have each result before the code.
     let keepsCheckpoints: Bool
-    private let runtime: any Runtime
     private let send: @Sendable (CodeReply) -> Void
     private let sequencer: Mutex<StepSequencer>
+    /// The models' turns and the callbacks' answers that the driver has not taken yet.
     private let turns: Mutex<[ReportedTurn]> = Mutex([])
     private let answers = Mutex<[CallbackAnswer]>([])
+    /// The callers of ``checkBudget()`` that wait for the driver. Nil once the channel is closed.
+    private let budgetChecks = Mutex<[OneShot<Bool>]?>([])
 
     /// - Parameter send: Is called under a lock, which keeps the replies in order. It must not block.
     init(
-        _ state: StepState, of run: String, isIndependent: Bool, keepsCheckpoints: Bool, stallLimit: Duration,
-        isInspected: Bool, runtime: any Runtime, send: @escaping @Sendable (CodeReply) -> Void
+        _ sequencer: StepSequencer, _ environment: WorkflowEnvironment, keepsCheckpoints: Bool, news: WakeUp,
+        send: @escaping @Sendable (CodeReply) -> Void
     ) {
-        (self.isIndependent, self.keepsCheckpoints) = (isIndependent, keepsCheckpoints)
-        (self.runtime, self.send) = (runtime, send)
-        sequencer = Mutex(
-            StepSequencer(
-                state, of: run, isIndependent: isIndependent, keepsCheckpoints: keepsCheckpoints,
-                stallLimit: stallLimit, isInspected: isInspected, now: runtime.wallTime))
+        self.environment = environment
+        self.keepsCheckpoints = keepsCheckpoints
+        self.news = news
+        self.send = send
+        isIndependent = sequencer.isIndependent
+        self.sequencer = Mutex(sequencer)
     }
+
+    private var runtime: any Runtime { environment.runtime }
 
     package var end: RunEnd? { sequencer.withLock { $0.end } }
 
-    package var deadline: Instant? { sequencer.withLock { $0.deadline }.map(runtime.instant) }
+    var deadline: Instant? { sequencer.withLock { $0.deadline }.map(runtime.instant) }
 
     package func post(_ message: CodeMessage) {
         change { $0.receive(message, now: runtime.wallTime) }
+        passBudgetChecks()
         news.signal()
     }
 
@@ -49,7 +55,7 @@ package final class StepChannel: Sendable {
     /// See ``StepSequencer/isIdle``.
     package var isIdle: Bool { sequencer.withLock { $0.isIdle } }
 
-    func skip(positions: Int) { change { $0.skip(positions: positions) } }
+    package func skip(positions: Int) { change { $0.skip(positions: positions) } }
 
     package func noteStuck(inquiry: Int) {
         change { $0.noteStuck(inquiry: inquiry) }
@@ -67,7 +73,62 @@ package final class StepChannel: Sendable {
     package func request(at place: CallPlace) -> Int64? { sequencer.withLock { $0.request(at: place) } }
 
     /// - Returns: the requests that will get no reply from here.
-    package func close() -> [Int64] { change { $0.removeAll() } }
+    package func close() -> [Int64] {
+        for check in budgetChecks.withLock({ $0.take() }) ?? [] { check.resolve(true) }
+        return change { $0.close() }
+    }
+
+    /// The requests of the open steps that the journal has.
+    package var placedRequests: Set<Int64> { sequencer.withLock { $0.placedRequests } }
+
+    /// Stops the run if the turns that the code has reported have used its budget. Code with checkpoints may ask its
+    /// model again and again without a step.
+    /// - Returns: whether the code may go on.
+    package func checkBudget() async -> Bool {
+        let check = OneShot<Bool>()
+        guard budgetChecks.withLock({ $0?.append(check) }) != nil else { return true }
+        passBudgetChecks()
+        news.signal()
+        return await check.value { check.resolve(true) }
+    }
+
+    /// Waits for something outside of the run, such as a lock or another run, unless the run is cancelled first.
+    /// A replay must get to the end of the journal to learn the undos, so its waits go on.
+    /// - Parameter isWaiting: False once `wait` has got what it has waited for, and only holds that.
+    /// - Returns: nil if the cancellation has ended the wait.
+    package func unlessCancelled<Value: Sendable>(
+        isWaiting: @Sendable () -> Bool = { true },
+        _ wait: @escaping @Sendable () async throws -> Value
+    ) async throws -> Value? {
+        let ended = WakeUp()
+        let result = Mutex<Result<Value, any Error>?>(nil)
+        let task = runtime.own {
+            let outcome: Result<Value, any Error>
+            do { outcome = .success(try await wait()) } catch { outcome = .failure(error) }
+            result.withLock { $0 = outcome }
+            ended.signal()
+        }
+        var isCancelled = false
+        while result.withLock({ $0 == nil }), !isCancelled, !Task.isCancelled {
+            await ended.wait(until: runtime.now.advanced(by: .milliseconds(100)), runtime)
+            isCancelled = environment.stop.isRequested && isWaiting() && unreached == nil
+        }
+        await task.end()
+        guard let outcome = result.withLock({ $0 }) else { preconditionFailure("the wait has ended") }
+        if isCancelled, case .failure = outcome { return nil }
+        return try outcome.get()
+    }
+
+    var hasBudgetChecks: Bool { budgetChecks.withLock { $0?.isEmpty == false } }
+
+    func takeBudgetChecks() -> [OneShot<Bool>] {
+        budgetChecks.withLock { checks in checks == nil ? [] : exchange(&checks, with: []) ?? [] }
+    }
+
+    /// The driver is busy while steps are open, and its check before the next step covers the turns too.
+    private func passBudgetChecks() {
+        if hasBudgetChecks, hasOpenSteps { for check in takeBudgetChecks() { check.resolve(true) } }
+    }
 
     var timers: [String: WallTime] { sequencer.withLock { $0.timers } }
     var hasOpenSteps: Bool { sequencer.withLock { $0.hasOpenSteps } }
@@ -101,9 +162,11 @@ package final class StepChannel: Sendable {
         change { sequencer in
             sequencer.add(state)
             // Requests that have come since the last ones were taken must not be left behind.
-            let isIdle: Bool = sequencer.isIdle && !(isIndependent && sequencer.hasNews)
-            return CodeStatus(
-                isIdle: isIdle, isStopped: sequencer.end?.isChanged == true, due: sequencer.timers.values.min())
+            var status = CodeStatus()
+            status.isIdle = sequencer.isIdle && !(isIndependent && sequencer.hasNews)
+            status.isStopped = sequencer.end?.isChanged == true
+            status.due = sequencer.timers.values.min()
+            return status
         }
     }
 

@@ -10,7 +10,7 @@ struct StepSource: CallSource {
 
     var orders: [CallOrder] = []
     var width: Int = Self.usualWidth
-    /// Nil until the code has asked for a step or has ended.
+    /// Nil until the code begins.
     var channel: StepChannel?
     /// Set if the execution may stay in memory while its run waits.
     var kept: KeptExecution?
@@ -28,7 +28,6 @@ struct StepSource: CallSource {
     private var blocker: CallPlace?
 
     var isIndependent: Bool { channel?.isIndependent == true }
-    var news: WakeUp? { isIndependent ? channel?.news : nil }
 
     /// Takes note of the step that the code means by a recorded one.
     mutating func adopt(_ order: StepOrder, at place: CallPlace, _ executor: inout CallExecutor<StepState>) {
@@ -79,7 +78,8 @@ struct StepSource: CallSource {
                 }
             case .withdrawn(let place):
                 first = min(first ?? .max, place.index)
-                executor.polled.reset(place)
+                executor.recordWithdrawal(of: place)
+                continue
             default: break
             }
             executor.record(event)
@@ -90,7 +90,7 @@ struct StepSource: CallSource {
             if let end = executor.state.calls.reusedEnd(at: place) { executor.record(end) }
         }
         width = taken.width ?? width
-        executor.schedule.reports.merge(taken.reports) { $1 }
+        executor.machine.schedule.reports.merge(taken.reports) { $1 }
         return taken.reports.isEmpty ? first : 0
     }
 
@@ -107,7 +107,7 @@ struct StepSource: CallSource {
         var status: CodeStatus = CodeStatus()
         let isLive: Bool = executor.state.undoing == nil && executor.state.calls.cancellation == nil
         guard isLive else { return status }
-        // Only the runner begins a position.
+        // Only the driver begins a position.
         status.firstChange = takeRequests(&executor, mayAsk: isIndependent && executor.state.calls.open > 0)
         let now: WallTime = executor.runtime.wallTime
         let hasAllEvents: Bool = await readEvents(before: now, &executor)
@@ -178,20 +178,20 @@ struct StepSource: CallSource {
 
     func hasWithdrawal(at place: CallPlace) -> Bool { channel?.hasWithdrawal(at: place) == true }
 
-    func prepareWait(_ executor: inout CallExecutor<StepState>) {
-        // Such code must unwind at a wait, so that its lock is released.
-        let holdsLocks: Bool = executor.isInsideBlock(orders)
-        let worker: String = executor.host.name
-        executor.journal.keeper = holdsLocks ? nil : kept?.lane.mark(for: worker)
+    func prepareWait(_ executor: inout CallExecutor<StepState>, keepsExecution: Bool) {
+        // Code that holds a lock must unwind at a wait, so that the lock is released.
+        let isKept = keepsExecution && !executor.state.calls.isInsideBlock(orders)
+        let worker = executor.host.name
+        executor.journal.keeper = isKept ? kept?.lane.mark(for: worker) : nil
         for (name, due) in channel?.timers ?? [:] where executor.state.history.timers[name] != due {
             executor.record(.marked(.timerSet(name, due: due)))
         }
     }
 
-    func unwindBlockedCode(_ calls: CallTable, running: Set<Int>) -> Bool {
+    func unwindBlockedCode(_ calls: CallTable, _ isRunning: (Int) -> Bool) -> Bool {
         // After a cancellation, the code gets neither a new step nor a result before the running attempts have ended.
         if calls.cancellation != nil, channel?.unwindFromHeldStep() == true { return true }
-        guard let blocker, !running.contains(blocker.index) else { return false }
+        guard let blocker, !isRunning(blocker.index) else { return false }
         let isUndelivered: Bool = calls.cancellation != nil && channel?.request(at: blocker) != nil
         guard calls[blocker].outcome == nil || isUndelivered else { return false }
         channel?.unwind(from: blocker)

@@ -10,8 +10,8 @@ extension Effects {
             guard let orders = try? JSONDecoder().decode([UndoOrder].self, from: Data(request.input.utf8)) else {
                 return RunEnd(.failed, reason: "the input is no plan: start an undo with 'holdfast effects undo'")
             }
-            var execution = UndoExecution(effects: self, steps: await SerialSteps(driver), by: request.startedBy ?? "")
-            return await execution.carryOut(orders)
+            var execution = UndoExecution(effects: self, steps: SerialSteps(&driver), by: request.startedBy ?? "")
+            return await execution.carryOut(orders, on: &driver)
         }
     }
 
@@ -36,12 +36,12 @@ extension Effects {
             var tool: AnyTool = undo.tool(effect["result"] ?? .null, name)
             // The plan has promised that these names are checked.
             tool.rules.names.writes += effect.texts("names").map { "\($0)" }
-            let steps = await SerialSteps(driver)
-            guard let result = await steps.perform(StepOrder(tool, effect["arguments"] ?? [:])) else {
+            let steps = SerialSteps(&driver)
+            guard let result = await steps.perform(StepOrder(tool, effect["arguments"] ?? [:]), on: &driver) else {
                 return SerialSteps.halted
             }
             let failure: RunEnd? = result.reasonToSkip.map { RunEnd(.failed, reason: $0) }
-            return await steps.finish(failure ?? RunEnd(.completed, reason: "completed"))
+            return await steps.finish(failure ?? RunEnd(.completed, reason: "completed"), on: &driver)
         }
     }
 }

@@ -10,19 +10,17 @@ struct SerialSteps {
         let state = Mutex<(count: Int64, last: StepResult?)>((0, nil))
     }
 
-    private let driver: StepDriver
     private let channel: StepChannel
     private let replies = Replies()
 
-    init(_ driver: StepDriver) async {
-        self.driver = driver
-        channel = await driver.channel(isIndependent: false, keepsCheckpoints: false) { [replies] reply in
+    init(_ driver: inout StepDriver) {
+        channel = driver.openChannel(isIndependent: false, keepsCheckpoints: false) { [replies] reply in
             if case .results(let results, _) = reply { replies.state.withLock { $0.last = results.first?.result } }
         }
     }
 
     /// - Returns: nil if the run waits, or cannot go on in this worker.
-    func perform(_ order: StepOrder) async -> StepResult? {
+    func perform(_ order: StepOrder, on driver: inout StepDriver) async -> StepResult? {
         var message = CodeMessage()
         let id: Int64 = replies.state.withLock { state in
             state = (state.count + 1, nil)
@@ -32,16 +30,14 @@ struct SerialSteps {
         channel.post(message)
         while true {
             if let result = replies.state.withLock({ $0.last }) { return result }
-            guard channel.end == nil, !Task.isCancelled, (try? await driver.advance(channel)) != nil else { return nil }
-            if replies.state.withLock({ $0.last == nil }) {
-                await channel.news.wait(until: channel.deadline, driver.runtime)
-            }
+            guard channel.end == nil, !Task.isCancelled, (try? await driver.advance()) != nil else { return nil }
+            if replies.state.withLock({ $0.last == nil }) { await driver.wait() }
         }
     }
 
-    func finish(_ end: RunEnd) async -> RunEnd {
+    func finish(_ end: RunEnd, on driver: inout StepDriver) async -> RunEnd {
         channel.finish(end)
-        try? await driver.advance(channel)
+        try? await driver.advance()
         return end
     }
 }

@@ -14,21 +14,21 @@ struct UndoExecution {
     let by: String
     var report = UndoReport()
 
-    mutating func carryOut(_ orders: [UndoOrder]) async -> RunEnd {
+    mutating func carryOut(_ orders: [UndoOrder], on driver: inout StepDriver) async -> RunEnd {
         for order in orders {
             if let reason = order.skipped {
                 report.omit(order, because: reason, isFailure: false)
             } else {
-                do { try await undo(order) } catch { return SerialSteps.halted }
+                do { try await undo(order, on: &driver) } catch { return SerialSteps.halted }
             }
         }
-        return await steps.finish(RunEnd(.completed, reason: "completed", text: report.json.text))
+        return await steps.finish(RunEnd(.completed, reason: "completed", text: report.json.text), on: &driver)
     }
 
-    private mutating func undo(_ order: UndoOrder) async throws(Halted) {
+    private mutating func undo(_ order: UndoOrder, on driver: inout StepDriver) async throws(Halted) {
         let cancels = order.cancels ?? []
         for run in cancels {
-            _ = try await perform("cancel", ["run": .string(run)]) { [runs = effects.runs] in
+            _ = try await perform("cancel", ["run": .string(run)], on: &driver) { [runs = effects.runs] in
                 do throws(RunError) {
                     try await runs.cancel(run, reason: "an operator undoes \(order.effect)", by: UndoOrder.runName)
                 } catch {
@@ -39,25 +39,25 @@ struct UndoExecution {
             }
         }
         let subject: JSONValue = ["effect": .string(order.effect)]
-        let result = try await perform("undo \(order.tool)", subject) { [effects, by] in
+        let result = try await perform("undo \(order.tool)", subject, on: &driver) { [effects, by] in
             try await effects.startUndo(order, by: by)
         }
         if order.cancels != nil {
-            _ = try await perform("record", subject) { [effects] in try await effects.recordUndo(order) }
+            _ = try await perform("record", subject, on: &driver) { [effects] in try await effects.recordUndo(order) }
         }
         guard let reason = result.reasonToSkip else { return report.undone.append(order.effect) }
         var losses = (order.parts ?? []).filter(report.undone.contains).map { "its part \($0) is undone" }
         for run in cancels {
             // After an undo that may have acted, the run must not act as if the effect had stayed.
-            if !result.details.mayHaveTakenEffect, try await resume(run) { continue }
+            if !result.details.mayHaveTakenEffect, try await resume(run, on: &driver) { continue }
             losses.append("its run \(run) stays cancelled")
         }
         let isFailure = result.conflict == nil || !losses.isEmpty
         report.omit(order, because: ([reason] + losses).joined(separator: "; "), isFailure: isFailure)
     }
 
-    private func resume(_ run: String) async throws(Halted) -> Bool {
-        let result = try await perform("resume", ["run": .string(run)]) { [runs = effects.runs, by] in
+    private func resume(_ run: String, on driver: inout StepDriver) async throws(Halted) -> Bool {
+        let result = try await perform("resume", ["run": .string(run)], on: &driver) { [runs = effects.runs, by] in
             guard try await runs.info(runs.latest(of: run))?.status == .cancelled else { return .null }
             do throws(RunError) { try await runs.reopen(run, by: by) } catch {
                 if case .store = error { throw error }
@@ -70,14 +70,14 @@ struct UndoExecution {
 
     /// Makes a step that no switch holds and no list shows. It is repeated after an error of the store.
     private func perform(
-        _ name: String, _ arguments: JSONValue, _ body: @escaping @Sendable () async throws -> JSONValue
+        _ name: String, _ arguments: JSONValue, on driver: inout StepDriver, _ body: @escaping @Sendable () async throws -> JSONValue
     ) async throws(Halted) -> StepResult {
         var tool = AnyTool.delegating(
             name: name, description: "", parameters: .verbatim(["type": "object"]),
             effect: .unprotected(onUnknown: .fail)
         ) { _, _ in try await body() }
         tool.rules.startsRun = true
-        guard let result = await steps.perform(StepOrder(tool, arguments)) else { throw Halted() }
+        guard let result = await steps.perform(StepOrder(tool, arguments), on: &driver) else { throw Halted() }
         return result
     }
 }

@@ -21,8 +21,8 @@ extension AgentRuns {
             name: "", runtime: client.runtime, observe: { _ in }, isStopping: { false },
             locks: RunLocks(client.runtime), context: request.context)
         let executor: CallExecutor<StepState> = CallExecutor(StepState(), entries, journal, on: host)
-        let end: RunEnd? = await StepDriver(StepRunner(executor, runs: self, isCheck: true)).check(program, request)
-        guard let end, end.status == .failed else { return nil }
+        var driver = StepDriver(executor, runs: self, isCheck: true)
+        guard let end = await driver.check(program, request), end.status == .failed else { return nil }
         // A run that has failed may fail again.
         if !end.isChanged, executor.state.undoing != nil { return nil }
         if !end.isChanged, case .finished(let old)? = entries.last?.event, old.status == .failed { return nil }

@@ -256,18 +256,19 @@ extension AgentRuns.Service {
                 budget: program.budget.completed(by: request.budget), framework: kind.framework)
             var executor = CallExecutor(state, whole, journal, on: host(runs.client.runtime))
             guard try await executor.admit(admission) else { return .waiting }
-            var runner = StepRunner(executor, runs: runs)
-            runner.forward = { [runs] events throws(RunError) in try await runs.forward(events, of: run, request) }
-            if mistake != nil, entries.mayCleanUp { runner.leftOut = [StepRunner.lackOfCode] }
             // A framework holds connections and tasks while its code runs. A test that skips time should see replays.
+            var execution: KeptExecution?
             if let kept, kind.form == .replayed, kind.framework == nil, !(runs.client.runtime is TestClock) {
-                runner.source.kept = KeptExecution(
-                    of: run, setting, owner, lane: kept.lane, runtime: runs.client.runtime)
+                execution = KeptExecution(of: run, setting, owner, lane: kept.lane, runtime: runs.client.runtime)
             }
-            let driver = StepDriver(runner)
             // A parent would take the end of its child for a failure, and undo its own steps.
             let mayRefuse: Bool = owner.job != nil || request.inherited != nil
-            let body: @Sendable () async throws(RunError) -> RunExit = { [pauses] () async throws(RunError) in
+            let lacksCode = mistake != nil && entries.mayCleanUp
+            let body: @Sendable () async throws(RunError) -> RunExit = {
+                [pauses, runs, executor, execution] () async throws(RunError) in
+                var driver = StepDriver(executor, runs: runs, kept: execution)
+                driver.forward = { events throws(RunError) in try await runs.forward(events, of: run, request) }
+                if lacksCode { driver.leftOut = [StepDriver.lackOfCode] }
                 let exit: RunExit = try await driver.drive(
                     program, as: kind, mistake: mistake, mayRefuse: mayRefuse, trace: record.trace)
                 await locks.releaseAll()
@@ -275,10 +276,10 @@ extension AgentRuns.Service {
                 if case .over = exit, kind.form == .checkpointed || kind.framework != nil {
                     try? await store.expireCheckpoints(of: run)
                 }
-                if exit == .interrupted, pauses, try await driver.pause() { return .waiting }
+                if exit == .interrupted, pauses, try await driver.executor.pause() { return .waiting }
                 return exit
             }
-            guard let kept, let execution = runner.source.kept else { return try await body() }
+            guard let kept, let execution else { return try await body() }
             return try await kept.keeping(execution, for: owner) { () async throws(RunError) -> RunExit in
                 try await execution.start(on: program.executor, body)
             }

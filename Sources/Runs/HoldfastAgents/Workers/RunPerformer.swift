@@ -4,7 +4,7 @@ package struct RunProgram: Sendable {
     package typealias UndoFinder = @Sendable (ToolCall, ToolContext) async -> (@Sendable (JSONValue) -> StepOrder)?
 
     /// Returns how the run ends. The end is ignored if the run waits, or another worker continues it.
-    package var body: @Sendable (StepDriver, RunRequest) async -> RunEnd
+    package var body: @Sendable (inout StepDriver, RunRequest) async -> RunEnd
     /// Called when the worker leaves the run, after the steps that undo others.
     package var left: @Sendable () -> Void = {}
     /// Called after the code has ended; see ``StepOrder/undoReference``.
@@ -18,7 +18,9 @@ package struct RunProgram: Sendable {
     /// Where the task of a ``KeptExecution`` runs. Nil is the global pool.
     package var executor: (any TaskExecutor)?
 
-    package init(limits: RunLimits = RunLimits(), body: @escaping @Sendable (StepDriver, RunRequest) async -> RunEnd) {
+    package init(
+        limits: RunLimits = RunLimits(), body: @escaping @Sendable (inout StepDriver, RunRequest) async -> RunEnd
+    ) {
         (self.limits, self.body) = (limits, body)
     }
 }

@@ -12,23 +12,23 @@ extension CodeExecution {
     /// Makes a step of a call that the code makes on a client.
     func record(_ call: ClientCall) async throws -> JSONValue {
         var shown = call.arguments
-        shown["digest"] = .string(Self.key(driver.mask.masked(call.content).ignoringOrder.text))
-        let arguments = driver.mask.masked(JSONValue.object(shown))
+        shown["digest"] = .string(Self.key(environment.mask.masked(call.content).ignoringOrder.text))
+        let arguments = environment.mask.masked(JSONValue.object(shown))
         guard try await needsStep(call) else { return try await send(unrecorded: call, arguments) }
         let isCleanup = state.withLock { $0.halt != nil }
         // A call that waits has a timeout of its own.
         let tool = AnyTool(
             name: call.name, description: call.name, effect: call.repetition.effect, timeLimit: .seconds(1_000_000_000)
-        ) { [driver, channel] _, context in
+        ) { [environment, channel] _, context in
             let key = Self.key(context.idempotencyKey)
             guard let send = call.send else { return .string(key) }
-            if Self.waits.contains(call.name) { await driver.vacateSuspectPlace() }
+            if Self.waits.contains(call.name) { await environment.vacateSuspectPlace() }
             if call.name == "run.start" { context.resultType?.value = ["only_starts": true] }
             let attempt: @Sendable () async throws -> JSONValue = { try await send(key, context.attempt > 1) }
             do {
                 // The engine cuts off only pure steps, and a request may wait for its reply for ever.
                 guard call.name == "run.request", !isCleanup else { return try await attempt() }
-                guard let reply = try await driver.unlessCancelled(channel, attempt) else { throw WorkflowPause() }
+                guard let reply = try await channel.unlessCancelled(attempt) else { throw WorkflowPause() }
                 return reply
             } catch let refusal as ClientCall.Refusal {
                 context.keep(refusal)
@@ -49,16 +49,16 @@ extension CodeExecution {
     /// A cancelled run makes no more steps outside of a cleanup, but its code may still have to tell others.
     private func needsStep(_ call: ClientCall) async throws -> Bool {
         if state.withLock({ $0.halt != nil }) {
-            if Branch.current.isCleanup || driver.isCheck { return true }
-            return try await !driver.runtime.shielded { [driver] in try await driver.runs.isCancelled(driver.run) }
+            if Branch.current.isCleanup || environment.isCheck { return true }
+            return try await !environment.runtime.shielded { [environment] in try await environment.runs.isCancelled(environment.run) }
         }
-        let cancelsItself = call.name == "run.cancel" && call.arguments["run"]?.string == driver.run
-        return cancelsItself ? driver.isCheck : channel.isPatched(Self.clientPatch)
+        let cancelsItself = call.name == "run.cancel" && call.arguments["run"]?.string == environment.run
+        return cancelsItself ? environment.isCheck : channel.isPatched(Self.clientPatch)
     }
 
     /// The key is equal in all later replays, so that they find this call while the store remembers it.
     private func send(unrecorded call: ClientCall, _ arguments: JSONValue) async throws -> JSONValue {
-        let subject = "\(driver.run)\n\(Branch.current.author.path)\n\(call.name)\n\(arguments.text)"
+        let subject = "\(environment.run)\n\(Branch.current.author.path)\n\(call.name)\n\(arguments.text)"
         let key = Self.key("\(count(.call(subject))) \(subject)")
         guard let send = call.send else { return .string(key) }
         return try await ClientCall.unrecorded { try await send(key, false) }

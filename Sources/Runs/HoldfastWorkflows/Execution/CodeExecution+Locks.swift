@@ -23,8 +23,8 @@ extension CodeExecution {
     /// A cancellation ends the wait, unless the code needs the lock to clean up.
     func waitForLock(_ acquisition: @escaping @Sendable () async throws -> Lease) async throws -> Lease {
         if Branch.current.isCleanup || state.withLock({ $0.hasSeenHalt }) { return try await acquisition() }
-        if let lease = try await driver.unlessCancelled(channel, acquisition) { return lease }
-        halt(with: WorkflowPause(), begun: await driver.unwind(channel))
+        if let lease = try await channel.unlessCancelled(acquisition) { return lease }
+        halt(with: WorkflowPause(), begun: channel.placedRequests)
         state.withLock { $0.hasSeenHalt = true }
         channel.news.signal()
         throw WorkflowPause()
@@ -34,7 +34,7 @@ extension CodeExecution {
         _ lease: Lease, revoke: @escaping @Sendable () async -> Void, _ body: () async throws -> Value
     ) async throws -> Value {
         var branch = Branch.current
-        let key = Self.key(JSONValue.texts([driver.run] + lease.names.map(\.text).sorted()).text)
+        let key = Self.key(JSONValue.texts([environment.run] + lease.names.map(\.text).sorted()).text)
         let id = "\(count(.lock(key, branch.author))) \(branch.author.path)"
         let block = try await entering(LockBlock(key: key, id: .string(id), token: lease.token.rawValue))
         let open = OpenLockBlock(block, name: lease.name.text, revoke: revoke)
@@ -53,11 +53,11 @@ extension CodeExecution {
             state.lockBlocks.removeAll { $0 === open }
             return state.halt != nil
         }
-        guard !driver.isCheck, isUnwinding || open.block.note != nil else { return }
+        guard !environment.isCheck, isUnwinding || open.block.note != nil else { return }
         // An outage here must not fail the run. It has the same consequences as a crash inside the block.
-        try? await driver.runtime.shielded { [driver] in
+        try? await environment.runtime.shielded { [environment] in
             let hasSteps = open.hasSteps.load(ordering: .relaxed)
-            try await open.block.leave(driver.run, isUnwinding: isUnwinding, hasSteps: hasSteps, in: driver.runs)
+            try await open.block.leave(environment.run, isUnwinding: isUnwinding, hasSteps: hasSteps, in: environment.runs)
         }
     }
 
@@ -66,13 +66,13 @@ extension CodeExecution {
         var block = block
         while true {
             do {
-                try await block.enter(in: driver.runs)
+                try await block.enter(in: environment.runs)
                 return block
             } catch {
                 // The error would fail a run that needs only to wait.
-                guard case .store = error, driver.hasLease, !driver.isCheck else { throw error }
+                guard case .store = error, environment.hasLease, !environment.isCheck else { throw error }
             }
-            try await driver.runtime.sleep(for: .seconds(1))
+            try await environment.runtime.sleep(for: .seconds(1))
         }
     }
 }

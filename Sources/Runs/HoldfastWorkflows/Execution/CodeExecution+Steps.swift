@@ -8,7 +8,7 @@ extension CodeExecution {
     /// Waits until all these steps have ended, also if the task is cancelled.
     /// - Returns: their results, and the index of the one that has ended first.
     func perform(_ given: [StepOrder], _ mode: StepRequest.Mode) async throws -> (results: [StepResult], first: Int) {
-        if driver.isInStep { throw OverlappingSteps(step: given[0].tool.name) }
+        if environment.isInStep { throw OverlappingSteps(step: given[0].tool.name) }
         let branch = Branch.current
         let name = given[0].tool.name
         if !branch.isCleanup, let halt = state.withLock({ $0.halt }) { throw await repeating(halt, at: name) }
@@ -74,7 +74,7 @@ extension CodeExecution {
     }
 
     private func orders(_ given: [StepOrder], of branch: Branch) -> [StepOrder] {
-        let caller: CallerTask? = given.allSatisfy(\.isPassive) ? nil : CallerTask(driver.runtime)
+        let caller: CallerTask? = given.allSatisfy(\.isPassive) ? nil : CallerTask(environment.runtime)
         let isInsideLock: Bool = ReentrantLeases.isAnyHeld
         if given.contains(where: \.tool.sharedNames.isStrict) {
             state.withLock { _ = $0.strictBranches.insert(branch.named) }
@@ -85,7 +85,7 @@ extension CodeExecution {
             order.isInsideLock = isInsideLock
             order.isAlwaysAwaited = true
             if order.closureInput == .captures { warnIfRepeated(order.tool.name, in: branch) }
-            if order.closureInput == .arguments { order.maskArguments(with: driver.mask) }
+            if order.closureInput == .arguments { order.maskArguments(with: environment.mask) }
             if !branch.locks.isEmpty, state.withLock({ $0.halt == nil }) { order.guardAgainstGaps(in: branch.locks) }
             guard branch.author != .root else { return order }
             order.author = order.tool.effect == .pure ? Author(branch.author.path) : branch.author

@@ -15,6 +15,8 @@ final class CodeExecution: Sendable {
         var hasNews: Bool = false
         /// Whether the code has asked for a step, or has ended.
         var hasBegun: Bool = false
+        /// Until then, the steps that the journal had when the execution began.
+        var recordedPositions: ArraySlice<[CallTable.Call]> = []
         /// Once this is set, no step is made any more but those that clean up, and the others throw it.
         var halt: (any Error)?
         /// Whether the halt has been thrown at the code, which therefore unwinds.
@@ -47,7 +49,6 @@ final class CodeExecution: Sendable {
     private static let stallLimit = Duration.seconds(10)
 
     let workflow: String
-    let driver: StepDriver
     let channel: StepChannel
     let executor: CodeExecutor
     let wrapper: StepWrapper?
@@ -58,28 +59,27 @@ final class CodeExecution: Sendable {
     let hasReturned = OneShot<Bool>()
 
     private init(
-        _ workflow: String, _ driver: StepDriver, _ channel: StepChannel, _ executor: CodeExecutor,
+        _ workflow: String, _ channel: StepChannel, _ executor: CodeExecutor,
         _ wrapper: StepWrapper?
     ) {
         self.workflow = workflow
         self.wrapper = wrapper
-        self.driver = driver
         self.channel = channel
         self.executor = executor
     }
 
     /// Executes the code, and passes its steps to the journal.
     static func run(
-        _ workflow: String, on driver: StepDriver, around wrapper: StepWrapper?,
+        _ workflow: String, on driver: inout StepDriver, around wrapper: StepWrapper?,
         _ code: @escaping @Sendable (CodeExecution) async -> RunEnd
     ) async -> RunEnd {
         let executor = CodeExecutor(driver.runtime)
         let receiver = Receiver()
-        let channel: StepChannel = await driver.channel(isIndependent: true, keepsCheckpoints: false, isInspected: true)
-        { reply in
+        let channel = driver.openChannel(isIndependent: true, keepsCheckpoints: false, isInspected: true) { reply in
             executor.schedule { receiver.execution.withLock { $0 }?.receive(reply) }
         }
-        let execution = CodeExecution(workflow, driver, channel, executor, wrapper)
+        let execution = CodeExecution(workflow, channel, executor, wrapper)
+        execution.state.withLock { [positions = driver.positions] in $0.recordedPositions = positions }
         receiver.execution.withLock { $0 = execution }
         executor.onRest { execution.rest() }
         defer {
@@ -95,16 +95,24 @@ final class CodeExecution: Sendable {
             execution.hasReturned.resolve(true)
             execution.unwinding.signal()
         }
-        let hasEnded: Bool = await execution.advance()
-        await execution.cleanUp(task)
+        let hasEnded: Bool = await execution.advance(&driver)
+        await execution.cleanUp(task, &driver)
         await execution.end(task)
         if let end = channel.end, end.isChanged || hasEnded { return end }
         // Code that has swallowed its halt has not come to a real end.
         return RunEnd(.failed, reason: "the worker has left the run")
     }
 
-    /// See ``StepDriver/skipEnded(in:)``.
-    func skipEnded() async -> (ended: [[CallTable.Call]], begun: [String]) { await driver.skipEnded(in: channel) }
+    var environment: WorkflowEnvironment { channel.environment }
+
+    /// Skips the positions that other executions have completed. The code must not have asked for a step yet.
+    /// - Returns: their steps, and the names of the steps at the next position if they have begun.
+    func skipEnded() -> (ended: [[CallTable.Call]], begun: [String]) {
+        let positions = state.withLock { $0.recordedPositions }
+        let ended = positions.prefix { $0.allSatisfy { $0.outcome != nil } }
+        channel.skip(positions: ended.count)
+        return (Array(ended), positions.dropFirst(ended.count).first?.map(\.wanted.tool) ?? [])
+    }
 
     func origin(of error: any Error) -> FailureOrigin { state.withLock { $0.failures }.origin(of: error) }
 
@@ -118,7 +126,7 @@ final class CodeExecution: Sendable {
 
     func isPatched(_ name: String) async throws -> Bool {
         if let halt = state.withLock({ $0.halt }) { throw await repeating(halt, at: name) }
-        if driver.isInStep { throw OverlappingSteps(step: name) }
+        if environment.isInStep { throw OverlappingSteps(step: name) }
         return channel.isPatched(name)
     }
 
@@ -139,29 +147,29 @@ final class CodeExecution: Sendable {
 
     /// Has the code's steps executed until the code has ended or must unwind.
     /// - Returns: whether it has ended.
-    private func advance() async -> Bool {
+    private func advance(_ driver: inout StepDriver) async -> Bool {
         var error: any Error = WorkflowPause()
         while true {
             let hasEnded: Bool = channel.end != nil
             if Task.isCancelled || state.withLock({ $0.halt != nil }), !hasEnded { break }
             // Code that has not seen all results yet may still cancel a step, as it does with the losers of a race.
             if state.withLock({ $0.hasBegun }), channel.isIdle {
-                do { try await driver.advance(channel) } catch let halt {
+                do { try await driver.advance() } catch let halt {
                     if case .changed(let change) = halt { error = change }
                     break
                 }
                 if hasEnded { return true }
             }
-            if channel.end == nil { await channel.news.wait(until: channel.deadline, driver.runtime) }
+            if channel.end == nil, state.withLock({ $0.halt == nil }) { await driver.wait() }
         }
-        let begun: Set<Int64> = await driver.unwind(channel)
+        let begun: Set<Int64> = driver.unwind()
         executor.schedule { [error] in self.halt(with: error, begun: begun) }
         return false
     }
 
     func halt(with error: any Error, begun: Set<Int64>) {
         // Code that handles a halt takes a path that the next execution does not replay.
-        driver.output.close()
+        environment.output.close()
         let endings: [OpenRequests.Ending] = state.withLock { state in
             state.halt = state.halt ?? error
             return state.requests.removeAll(with: error, begun: begun)
@@ -170,7 +178,7 @@ final class CodeExecution: Sendable {
     }
 
     /// Makes the steps that the code asks for while it unwinds, until it has ended.
-    private func cleanUp(_ code: OwnedTask) async {
+    private func cleanUp(_ code: OwnedTask, _ driver: inout StepDriver) async {
         while !Task.isCancelled {
             if state.withLock({ $0.repeatedHalts }) >= Self.haltsBeforeCancelling { code.cancel() }
             if let (order, waiter) = state.withLock({ $0.cleanups.isEmpty ? nil : $0.cleanups.removeFirst() }) {
@@ -179,7 +187,7 @@ final class CodeExecution: Sendable {
             } else if state.withLock({ $0.end != nil || $0.isAbandoned }) {
                 break
             } else {
-                await unwinding.wait()
+                await driver.wait(for: unwinding)
             }
         }
         let left: [(order: StepOrder, waiter: OneShot<StepResult?>)] = state.withLock { state in
@@ -219,6 +227,7 @@ final class CodeExecution: Sendable {
             var message: CodeMessage = state.requests.takeMessage()
             message.seen = state.seen
             state.hasBegun = true
+            state.recordedPositions = []
             return (message, state.end)
         }
         guard let news else { return }

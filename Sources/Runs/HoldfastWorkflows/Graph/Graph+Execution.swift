@@ -20,7 +20,7 @@ public struct GraphTooLong: Error, Sendable, Hashable, CustomStringConvertible {
 
 extension Graph {
     func execute(_ run: WorkflowRun, _ state: State) async throws -> State {
-        let (ended, begun): ([[CallTable.Call]], [String]) = await run.execution.skipEnded()
+        let (ended, begun): ([[CallTable.Call]], [String]) = run.execution.skipEnded()
         var moment = GraphMoment(step: 0, nodes: [], state: state)
         var cursor = GraphCursor(shape)
         for calls in ended { moment = try follow(calls, from: moment, &cursor) }

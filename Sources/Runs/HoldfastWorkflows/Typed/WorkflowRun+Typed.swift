@@ -44,7 +44,7 @@ extension WorkflowRun {
         }
         let request: RunRequest = try workflow.request(input, options: options)
         let tool = AnyTool.child(
-            name: workflow.name, description: workflow.name, input: .string(), like: request, runs: driver.runs)
+            name: workflow.name, description: workflow.name, input: .string(), like: request, runs: environment.runs)
         var order = StepOrder(tool, ["input": .string(request.input)])
         order.accept(earlier: (try? JSONValue(encoding: input)).map { ["input": .string($0.string ?? $0.text)] })
         return order
@@ -82,7 +82,7 @@ extension WorkflowRun {
         guard let event = try await nextEvent([request.name]) else {
             preconditionFailure("a wait without a timeout ends with its event")
         }
-        guard event.request.map(driver.unfitRequests.contains) != true,
+        guard event.request.map(environment.unfitRequests.contains) != true,
             let payload = try? event.data.restored(as: Payload.self)
         else {
             let reason = "the data of \(request.name) is no \(Payload.self)"

@@ -2,12 +2,12 @@ import HoldfastRedis
 import HoldfastRuntime
 
 /// Shows a replay that waits for its code as a wait.
-extension StepRunner {
+extension StepDriver {
     /// After so long, a check gives up, and a cancellation no longer waits for the code.
     private static let longestStall: Duration = .seconds(60)
 
     /// - Parameter step: Describes the step that the code has not asked for.
-    mutating func reportStall(before step: String, _ length: Duration) async throws(StepDriver.Halt) {
+    mutating func reportStall(before step: String, _ length: Duration) async throws(Halt) {
         let reason: String =
             "the replay has waited for \(length.components.seconds) s, because the code has not asked for \(step). "
             + "It is busy or waits outside of a step, as in asyncio.sleep, or it no longer has that step"

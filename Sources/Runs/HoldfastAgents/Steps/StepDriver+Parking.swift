@@ -1,7 +1,7 @@
 import HoldfastRuntime
 
 /// Leaves a run whose code has failed or does not fit, together with its ways out.
-extension StepRunner {
+extension StepDriver {
     /// Whether the run will undo its steps, whatever its code does.
     var isEnding: Bool { executor.state.undoing != nil || executor.state.calls.cancellation != nil }
 

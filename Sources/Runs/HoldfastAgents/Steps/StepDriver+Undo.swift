@@ -1,7 +1,7 @@
 /// Undoes the finished steps of a run that has failed or was cancelled, from the last to the first.
 ///
 /// Each undo is a step of its own behind those of the workflow, so the rules for calls hold for it too.
-extension StepRunner {
+extension StepDriver {
     /// The end for which steps are undone. Nil if the run ends without that.
     func causeOfUndo(_ wanted: RunEnd) -> RunEnd? {
         if let undoing = executor.state.undoing { return undoing.end }

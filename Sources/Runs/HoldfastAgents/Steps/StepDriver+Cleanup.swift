@@ -4,7 +4,7 @@ import HoldfastRuntime
 ///
 /// Each has a position of its own behind those of the workflow, and before the undos. As after an undo, the run never
 /// goes forward again.
-extension StepRunner {
+extension StepDriver {
     struct Cleanup: Sendable {
         /// The recorded positions that the code has asked for in this execution.
         var claimed: Set<Int> = []
@@ -16,7 +16,22 @@ extension StepRunner {
     private static let cleanupTime: Duration = .seconds(60)
 
     /// - Returns: nil if the step is not made.
-    mutating func cleanUp(_ order: StepOrder) async throws(StepDriver.Halt) -> StepResult? {
+    package mutating func cleanUp(_ order: StepOrder) async -> StepResult? {
+        switch halt {
+        case .cancelled, .undoing, nil: executor.codeOutput.close()
+        default: return nil
+        }
+        do {
+            let result = try await makeCleanupStep(order)
+            if halt == nil, executor.state.undoing != nil { stop(for: .undoing) }
+            return result
+        } catch {
+            stop(for: error)
+            return nil
+        }
+    }
+
+    private mutating func makeCleanupStep(_ order: StepOrder) async throws(Halt) -> StepResult? {
         if !isCheck, executor.state.undoing == nil, executor.state.calls.cancellation == nil {
             do { executor.apply(try await executor.journal.poll()) } catch { throw .failed(error) }
         }

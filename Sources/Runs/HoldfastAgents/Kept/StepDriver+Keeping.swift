@@ -1,6 +1,6 @@
 import HoldfastRuntime
 
-extension StepRunner {
+extension StepDriver {
     /// Waits in memory for the next activation, if the store has just been told that this process keeps the execution.
     /// - Returns: false if the code must leave the run.
     mutating func awaitResumption() async throws(RunError) -> Bool {

@@ -2,7 +2,7 @@ import HoldfastRuntime
 
 /// The runs and jobs that a step has started are a part of its effect, as they are in an operator's undo. So they are
 /// stopped before the step is undone, and those that have acted are listed.
-extension StepRunner {
+extension StepDriver {
     /// The end of a started run wakes this one. It looks again after this time in any case.
     private static let longestWait = Duration.seconds(60)
 
