@@ -96,7 +96,13 @@ final class LockSite: @unchecked Sendable {
     /// Ends the clients, and returns their history with the final values of the counters.
     func finish(_ fleet: Fleet) async throws -> History {
         fleet.stopReplacing()
-        for machine in fleet.members { machine.kill() }
+        for (number, machine) in fleet.members.enumerated() {
+            // A client that dies during a release has not recorded it, so the judge must know of its death.
+            let fault = Int64(1_000_000 + number)
+            main.history.note(
+                .nemesis, HistoryFunction.fault, [.number(fault), .text("kill"), .text(machine.hostName), .text("")])
+            machine.kill()
+        }
         try await main.sleep(for: .milliseconds(50))
         let store = try main.client(of: "store")
         for counter in (1...workload.keys).map(RegisterWork.counter) {
