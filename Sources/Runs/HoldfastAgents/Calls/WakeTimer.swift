@@ -11,7 +11,6 @@ final class WakeTimer: Sendable {
     /// Waits for a signal, at most until `time`. The timer of an earlier wait may end this one sooner.
     func wait(for news: WakeUp, until time: Instant?) async {
         if let time {
-            if time <= runtime.now { return await Task.yield() }
             pending.withLock { pending in
                 if let set = pending, set.news === news, set.time <= time { return }
                 let task = runtime.own { [weak self, runtime] in
