@@ -32,7 +32,7 @@ package enum ArchiveScripts {
             -- A full store refuses only a script whose first write may need memory, and moving items frees memory.
             call('DEL', archive .. ':nothing')
             local MS = SEC * 1000 + math.floor(USEC / 1000)
-            local used, due, expiring = P .. ':hf:checkpoints:used', P .. ':hf:checkpoints:due', P .. ':hf:expiring'
+            local used, due, expiring = $runKey.checkpointsUsed, $runKey.checkpointsDue, $runKey.expiring
             \(RunKey.lua)
             local function admit(id, server, address)
               local own, detached, checked, addresses = unpack(call('HMGET', archive, 'id', 'detached', 'server',
@@ -72,14 +72,14 @@ package enum ArchiveScripts {
     /// - `rests(kind, name, cutoff)`: whether an item may move. Live runs must not need the archive.
     private static let rules: String = """
         local function isLive(id)
-          local status = id and id ~= '' and call('HGET', run(id), 'status')
+          local status = id and id ~= '' and call('HGET', run(id), $run.status)
           return status and not over[status]
         end
         local function lifeOf(kind, name)
           local life = -1
           for _, key in ipairs({ select(2, keysOf(kind, name)) }) do life = math.max(life, call('PTTL', key)) end
           if life < 0 or kind ~= 'run' then return life, false end
-          local known = record(run(name), 'keep', 'updated', 'status', 'latest')
+          local known = record(run(name), $run.keep, $run.updated, $run.status, $run.latest)
           return life, known.keep == '\(AgentRuns.usualRetention.wholeSeconds)' and not known.latest
             and tonumber(known.updated) <= tonumber(field(archive, 'since'))
             and not call('ZSCORE', expiring, known.status .. ':' .. name)
@@ -90,33 +90,34 @@ package enum ArchiveScripts {
             local hash = keysOf(kind, name).hash
             return not isLive(field(hash, 'active')) and call('EXISTS', run(field(hash, 'last'))) == 0
           end
-          local known = record(run(name), 'status', 'updated', 'parent', 'latest', 'agent')
+          local known = record(run(name), $run.status, $run.updated, $run.parent, $run.latest, $run.agent)
           if not over[known.status] or known.updated * 1000 >= cutoff then return false end
           if isLive(known.parent) or isLive(known.latest) then return false end
-          for _, child in ipairs(call('SRANDMEMBER', P .. ':hf:children:' .. name, 5)) do
+          for _, child in ipairs(call('SRANDMEMBER', $runKey.children(name), 5)) do
             if isLive(child) then return false end
           end
           -- A limit on the number of runs counts those in the store, and bounds their memory by itself.
-          return not call('ZSCORE', P .. ':hf:kept:' .. known.status .. ':' .. known.agent, name)
+          return not call('ZSCORE', $runKey.kept(known.status, known.agent), name)
         end
 
         """
 
-    /// Gives the items that rest an override, and reads them.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the archive's id; kind; the time since which items must rest, in microseconds; the sorted set
-    ///   that has named them; then the names.
-    /// - Returns: for each of the first names: 0 if it stays in that set; 1 if it has left the set's due part; or its
-    ///   token, the digest of its head, when it expires (ms) or '', its last use (microseconds), 1 if it had the
-    ///   default retention, its head, and its chunks, each with part, first and last number, field and data;
-    ///   or the text of an error.
-    /// Atomic: an item is read as it was at one moment.
     static let snapshot: RedisScript = RedisScript(
-        ofRuns: "agent.archive.snapshot",
+        ofRuns: "agent.archive.snapshot", parameters: "id kind cutoff source",
+        contract: """
+            Gives the items that rest an override, and reads them.
+
+            - ARGV: prefix; the archive's id; kind; the time since which items must rest, in microseconds; the sorted
+              set that has named them; then the names.
+            - Returns: for each of the first names: 0 if it stays in that set; 1 if it has left the set's due part; or
+              its token, the digest of its head, when it expires (ms) or '', its last use (microseconds), 1 if it had
+              the default retention, its head, and its chunks, each with part, first and last number, field and data; or
+              the text of an error.
+            Atomic: an item is read as it was at one moment.
+            """,
         prelude + rules + """
-            if field(archive, 'id') ~= ARGV[2] then return redis.error_reply('ERR the store has another archive') end
-            local kind, cutoff, source, bytes = ARGV[3], tonumber(ARGV[4]), ARGV[5], 0
+            if field(archive, 'id') ~= $arg.id then return redis.error_reply('ERR the store has another archive') end
+            local kind, cutoff, source, bytes = $arg.kind, tonumber($arg.cutoff), $arg.source, 0
             -- A new token must take its item out of the due part.
             nextToken(cutoff)
             local function addChunk(chunks, part, first, last, name, content)
@@ -177,7 +178,7 @@ package enum ArchiveScripts {
                 string.format('%.0f', last), isDefault and 1 or 0, head, chunks }
             end
             local replies = {}
-            for at = 6, #ARGV do
+            for at = $#arg.rest, #ARGV do
               if bytes > \(batchBytes) then break end
               -- An item whose keys are damaged must not hold up the others.
               local isRead, reply = pcall(take, ARGV[at])
@@ -186,33 +187,34 @@ package enum ArchiveScripts {
             return replies
             """)
 
-    /// Deletes the items whose rows are written, unless they have changed since they were read.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the arguments of `confirm`; kind; a token that all later ones must exceed; then name, token and
-    ///   digest of each item.
-    /// - Returns: the names of the deleted items; nothing if the commit cannot be confirmed.
-    /// Atomic: a run that is resumed at the same time either stays, or is restored for that.
     static let evict: RedisScript = RedisScript(
-        ofRuns: "agent.archive.evict",
+        ofRuns: "agent.archive.evict", parameters: "earlier mark kind floor",
+        contract: """
+            Deletes the items whose rows are written, unless they have changed since they were read.
+
+            - ARGV: prefix; the arguments of `confirm`; kind; a token that all later ones must exceed; then name, token
+              and digest of each item.
+            - Returns: the names of the deleted items; nothing if the commit cannot be confirmed.
+            Atomic: a run that is resumed at the same time either stays, or is restored for that.
+            """,
         prelude + rules + """
-            if not confirm(ARGV[2], ARGV[3]) then return end
-            local kind, gone = ARGV[4], {}
-            nextToken(tonumber(ARGV[5]))
+            if not confirm($arg.earlier, $arg.mark) then return end
+            local kind, gone = $arg.kind, {}
+            nextToken(tonumber($arg.floor))
             local function unlistRun(id)
-              local known = record(run(id), 'status', 'thread', 'updated')
+              local known = record(run(id), $run.status, $run.thread, $run.updated)
               local name = known.thread or ''
               -- A thread from before the archive has no override yet, and the default retention of its runs.
               if name ~= '' and isStored('thread', name) then
                 call('ZADD', overrides('thread'), 'NX', known.updated .. '000', name)
                 if select(2, lifeOf('run', id)) then call('PERSIST', keysOf('thread', name).hash) end
               end
-              call('ZREM', P .. ':hf:runs:' .. known.status, id)
+              call('ZREM', $runKey.runs(known.status), id)
               call('ZREM', expiring, known.status .. ':' .. id)
               call('ZREM', due, id)
               call('HDEL', used, id)
             end
-            for at = 6, #ARGV, 3 do
+            for at = $#arg.rest, #ARGV, 3 do
               local name = ARGV[at]
               if override(kind, name) == tonumber(ARGV[at + 1]) and redis.sha1hex(headOf(kind, name)) == ARGV[at + 2]
               then
@@ -229,27 +231,29 @@ package enum ArchiveScripts {
             return gone
             """)
 
-    /// Gives the store the archive's answer to a question: an item, or that there is none.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; kind, name and stamp of the question; the arguments of `admit`. For an item also its token;
-    ///   when it expires (ms) or ''; its head; then part and data of each chunk.
-    /// - Returns: nothing. The caller asks again.
-    /// Atomic: an item that was deleted, or restored and moved again, since the question does not come back.
     static let restore: RedisScript = RedisScript(
-        ofRuns: "agent.archive.restore",
+        ofRuns: "agent.archive.restore", parameters: "kind name stamp id server address token expires head",
+        contract: """
+            Gives the store the archive's answer to a question: an item, or that there is none.
+
+            - ARGV: prefix; kind, name and stamp of the question; the arguments of `admit`. For an item also its token;
+              when it expires (ms) or ''; its head; then part and data of each chunk.
+            - Returns: nothing. The caller asks again.
+            Atomic: an item that was deleted, or restored and moved again, since the question does not come back.
+            """,
         prelude + """
-            local kind, name = ARGV[2], ARGV[3]
+            local kind, name = $arg.kind, $arg.name
             local question = missing(kind, name)
-            if not question or question[5] ~= ARGV[4] then return end
+            if not question or question[5] ~= $arg.stamp then return end
             -- The answer was compared with the data of one server, and holds for no other.
             local now = question[4]
-            if now[#now] ~= ARGV[6] or not now[1] or not admit(ARGV[5], ARGV[6], ARGV[7]) then return end
-            if not ARGV[8] then return call('SET', absence(kind, name), '', 'EX', 60) end
-            local keys, head, expires = keysOf(kind, name), cmsgpack.unpack(ARGV[10]), ARGV[9] ~= '' and ARGV[9]
+            if now[#now] ~= $arg.server or not now[1] or not admit($arg.id, $arg.server, $arg.address) then return end
+            if not $arg.token then return call('SET', absence(kind, name), '', 'EX', 60) end
+            local keys, head, expires = keysOf(kind, name), cmsgpack.unpack($arg.head),
+              $arg.expires ~= '' and $arg.expires
             if kind == 'run' then sync(name) end
-            call('ZADD', overrides(kind), nextToken(tonumber(ARGV[8])), name)
-            for at = 11, #ARGV, 2 do
+            call('ZADD', overrides(kind), nextToken(tonumber($arg.token)), name)
+            for at = $#arg.rest, #ARGV, 2 do
               local part, content = ARGV[at], cmsgpack.unpack(ARGV[at + 1])
               if part == 'journal' or part == 'stream' then
                 for _, entry in ipairs(content) do call('XADD', keys[part], entry[1], unpack(entry[2])) end
@@ -268,7 +272,7 @@ package enum ArchiveScripts {
             end
             if kind == 'run' then
               local known, ends = record(keys.hash, 'status', 'updated'), expires and int(expires / 1000 + 1)
-              call('ZADD', P .. ':hf:runs:' .. known.status, known.updated, name)
+              call('ZADD', $runKey.runs(known.status), known.updated, name)
               -- With its old entry, the index does not count the run's usage again.
               call('HSET', index, name, head[3])
               place(name, cjson.decode(head[3]), true)
@@ -281,18 +285,19 @@ package enum ArchiveScripts {
             for _, key in pairs(expires and keys or {}) do call('PEXPIREAT', key, expires) end
             """)
 
-    /// Removes the tombstones whose rows the archive has deleted.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the arguments of `confirm`; kind; then the name and the token of each tombstone.
-    /// - Returns: 1; nothing if the commit cannot be confirmed.
-    /// Atomic: a later tombstone of the same name stays.
     static let settle: RedisScript = RedisScript(
-        ofRuns: "agent.archive.settle",
+        ofRuns: "agent.archive.settle", parameters: "earlier mark kind",
+        contract: """
+            Removes the tombstones whose rows the archive has deleted.
+
+            - ARGV: prefix; the arguments of `confirm`; kind; then the name and the token of each tombstone.
+            - Returns: 1; nothing if the commit cannot be confirmed.
+            Atomic: a later tombstone of the same name stays.
+            """,
         prelude + """
-            if not confirm(ARGV[2], ARGV[3]) then return end
-            local kind = ARGV[4]
-            for at = 5, #ARGV, 2 do
+            if not confirm($arg.earlier, $arg.mark) then return end
+            local kind = $arg.kind
+            for at = $#arg.rest, #ARGV, 2 do
               local name = ARGV[at]
               if override(kind, name) == -ARGV[at + 1] then
                 release(kind, name)
@@ -302,16 +307,17 @@ package enum ArchiveScripts {
             return 1
             """)
 
-    /// Lets the rest of maps begin, at the end of a run that has used them or else now.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; then for each map its name; the run's end in microseconds, or ''; the run's token if it has had
-    ///   the default retention, or ''.
-    /// - Returns: nothing.
     static let offer: RedisScript = RedisScript(
         ofRuns: "agent.archive.offer",
+        contract: """
+            Lets the rest of maps begin, at the end of a run that has used them or else now.
+
+            - ARGV: prefix; then for each map its name; the run's end in microseconds, or ''; the run's token if it has
+              had the default retention, or ''.
+            - Returns: nothing.
+            """,
         prelude + """
-            for at = 2, #ARGV, 3 do
+            for at = $#arg.rest, #ARGV, 3 do
               local name, keys = ARGV[at], keysOf('map', ARGV[at])
               if ARGV[at + 1] == '' then
                 if override('map', name) then touch('map', name) end

@@ -55,7 +55,7 @@ extension AgentRuns {
     package func newest(of run: String, limit: Int) async throws(RunError) -> [RunEntry] {
         let store: RunStore = try await store.holding(run)
         let command = RedisCommand(
-            "XREVRANGE", RedisArgument(store.key("journal", run)), "+", "-", "COUNT", RedisArgument(limit))
+            "XREVRANGE", RedisArgument(store.key(.journal, run)), "+", "-", "COUNT", RedisArgument(limit))
         var entries: [RunEntry] = []
         for entry in (try await store.send(command).array ?? []).reversed() {
             entries.append(try RunEntry(entry, of: run, store.cipher))
@@ -96,7 +96,7 @@ extension AgentRuns {
             try await client.runtime.sleep(for: Self.pollInterval)
         }
         let part: RunStore = try await store.holding(run)
-        for await event in subscriber.messages(on: part.key("watch", run)) {
+        for await event in subscriber.messages(on: part.key(.watch, run)) {
             if event == .interrupted { continue }
             if case .message(let bytes) = event {
                 switch RunSignal(bytes, of: run, part.cipher) {

@@ -104,22 +104,23 @@ extension AgentRuns {
                 + "its thread, with the policy queue or interrupt")
     }
 
-    /// Adds an event or a message to a run that has not ended.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; kind and data of the entry; the digest of its name and key, or ''; 1 if the caller knows
-    ///   that the run can receive it, or ''.
-    /// - Returns: `ok`; `known` the run has this key; `none` the run does not exist; `over` it has ended; `full`;
-    ///   `framework` it is an agent of a framework; `new` it has not begun, and may be one.
-    /// Atomic: either the run gets the event once, or the caller learns that it was too late.
     static let sendScript: RedisScript = RedisScript(
-        ofRuns: "agent.send",
+        ofRuns: "agent.send", parameters: "id kind data digest isChecked",
+        contract: """
+            Adds an event or a message to a run that has not ended.
+
+            - ARGV: prefix; id; kind and data of the entry; the digest of its name and key, or ''; 1 if the caller knows
+              that the run can receive it, or ''.
+            - Returns: `ok`; `known` the run has this key; `none` the run does not exist; `over` it has ended; `full`;
+              `framework` it is an agent of a framework; `new` it has not begun, and may be one.
+            Atomic: either the run gets the event once, or the caller learns that it was too late.
+            """,
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + """
-            local question = missingChain(ARGV[2])
+            local question = missingChain($arg.id)
             if question then return question end
-            local key, id, first = 'sent:' .. ARGV[5], current(ARGV[2])
-            local known = record(run(id), 'status', 'entries', key, 'summary', 'keep')
-            local isShared = ARGV[5] ~= '' and first ~= id
+            local key, id, first = 'sent:' .. $arg.digest, current($arg.id)
+            local known = record(run(id), $run.status, $run.entries, key, $run.summary, $run.keep)
+            local isShared = $arg.digest ~= '' and first ~= id
             if not known.status then return 'none' end
             if known[key] and not isShared then return 'known' end
             if isShared and (field(run(first), key) ~= '' or call('ZSCORE', sentKeys(first), key)) then
@@ -127,19 +128,19 @@ extension AgentRuns {
             end
             if over[known.status] then return 'over' end
             if tonumber(known.entries) >= \(RunJournal.longest) then return 'full' end
-            if ARGV[6] == '' and not known.summary and first == id then return 'new' end
-            if ARGV[6] == '' and decode(known.summary).framework then return 'framework' end
+            if $arg.isChecked == '' and not known.summary and first == id then return 'new' end
+            if $arg.isChecked == '' and decode(known.summary).framework then return 'framework' end
             if isShared then
               -- A chain has no end, so it forgets a key when an ended run would be gone, but not within a day.
               local age = tonumber(known.keep) < 0 and SEC or math.max(tonumber(known.keep), 86400)
               for _, old in ipairs(call('ZRANGEBYSCORE', sentKeys(first), '-inf', int(SEC - age), 'LIMIT', 0, 100)) do
                 call('ZREM', sentKeys(first), old)
-                call('HDEL', run(first), 'reply:' .. string.sub(old, #'sent:' + 1))
+                call('HDEL', run(first), $runFamily.reply .. string.sub(old, #'sent:' + 1))
               end
               call('ZADD', sentKeys(first), int(SEC), key)
             end
-            if ARGV[5] ~= '' then call('HSET', run(id), key, int(known.entries + 1)) end
-            write(id, ARGV[3], ARGV[4])
+            if $arg.digest ~= '' then call('HSET', run(id), key, int(known.entries + 1)) end
+            write(id, $arg.kind, $arg.data)
             wake(id, '')
             return 'ok'
             """)

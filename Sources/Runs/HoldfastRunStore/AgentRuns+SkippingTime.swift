@@ -57,22 +57,23 @@ extension RunStore {
         return (.microseconds(numbers[1]), numbers[2] == 1 || !queues.isEmpty || numbers[1] > 0)
     }
 
-    /// With a limit, every due time counts, and jobs that no worker can take do not hold the clock.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the most microseconds to skip, or ''.
-    /// - Returns: `{all, last, busy, queue…}`: the microseconds that all jumps and this one have skipped; 1 if work
-    ///   holds the clock; the queues that have due jobs.
-    /// Atomic: no job begins between the look and the jump, so no lease expires by it.
     static let jumpScript: RedisScript = RedisScript(
-        ofRuns: "agent.jump",
+        ofRuns: "agent.jump", parameters: "limit",
+        contract: """
+            With a limit, every due time counts, and jobs that no worker can take do not hold the clock.
+
+            - ARGV: prefix; the most microseconds to skip, or ''.
+            - Returns: `{all, last, busy, queue…}`: the microseconds that all jumps and this one have skipped; 1 if work
+              holds the clock; the queues that have due jobs.
+            Atomic: no job begins between the look and the jump, so no lease expires by it.
+            """,
         RunLua.prelude + """
-            local limit, ignored = tonumber(ARGV[2]), {}
-            for _, question in ipairs(limit and {} or call('ZRANGE', P .. ':hf:approvals', 0, -1)) do
+            local limit, ignored = tonumber($arg.limit), {}
+            for _, question in ipairs(limit and {} or call('ZRANGE', $runKey.approvals, 0, -1)) do
               local id, seen = string.match(question, '^(.*):%d+:%d+$') or '', {}
               while id ~= '' and not seen[id] do
-                seen[id], ignored[field(run(id), 'alarm')] = true, true
-                id = field(run(id), 'parent')
+                seen[id], ignored[field(run(id), $run.alarm)] = true, true
+                id = field(run(id), $run.parent)
               end
             end
             -- The store of a test has few keys.

@@ -70,20 +70,21 @@ extension AgentRuns {
             .text ?? ""
     }
 
-    /// Names the run that gets all deliveries of an event, unless another sender has just done so.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the digest of the thread, the name and the key; the recipient that the caller knows, or '';
-    ///   the new one, or '' to change nothing; for how many ms it is remembered.
-    /// - Returns: the recipient, or ''.
-    /// Atomic: of two senders that replace the same recipient, both learn the first one's choice.
     static let recipientScript: RedisScript = RedisScript(
-        ofRuns: "agent.recipient",
+        ofRuns: "agent.recipient", parameters: "digest known new lifetime",
+        contract: """
+            Names the run that gets all deliveries of an event, unless another sender has just done so.
+
+            - ARGV: prefix; the digest of the thread, the name and the key; the recipient that the caller knows, or '';
+              the new one, or '' to change nothing; for how many ms it is remembered.
+            - Returns: the recipient, or ''.
+            Atomic: of two senders that replace the same recipient, both learn the first one's choice.
+            """,
         RunLua.prelude + """
-            local key = P .. ':hf:recipient:' .. ARGV[2]
+            local key = $runKey.recipient($arg.digest)
             local known = call('GET', key) or ''
-            if known ~= ARGV[3] or ARGV[4] == '' then return known end
-            call('SET', key, ARGV[4], 'PX', ARGV[5])
-            return ARGV[4]
+            if known ~= $arg.known or $arg.new == '' then return known end
+            call('SET', key, $arg.new, 'PX', $arg.lifetime)
+            return $arg.new
             """)
 }

@@ -6,7 +6,7 @@ import HoldfastRuntime
 extension RunStore {
     /// A random id, which backups keep.
     package func storeID() async throws(RunError) -> String {
-        let name = RedisArgument(key("outbox", "store"))
+        let name = RedisArgument(key(.outbox, "store"))
         if let id = try await send(RedisCommand("GET", name)).text { return id }
         _ = try await send(RedisCommand("SET", name, RedisArgument(client.runtime.randomHex(bytes: 8)), "NX"))
         return try await storeID()
@@ -28,19 +28,20 @@ extension RunStore {
         String(decoding: try cipher.open(Array(row.utf8), for: .outbox, as: .text), as: UTF8.self)
     }
 
-    /// Compares and sets the mark of an outbox.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the outbox; the expected mark; the new one.
-    /// - Returns: the mark afterwards.
-    /// Atomic: a store that was restored since the relay has looked keeps its earlier mark.
     static let markScript = RedisScript(
-        ofRuns: "agent.outbox.mark",
+        ofRuns: "agent.outbox.mark", parameters: "outbox expected new",
+        contract: """
+            Compares and sets the mark of an outbox.
+
+            - ARGV: prefix; the outbox; the expected mark; the new one.
+            - Returns: the mark afterwards.
+            Atomic: a store that was restored since the relay has looked keeps its earlier mark.
+            """,
         """
-        local key = ARGV[1] .. ':hf:outbox:marks'
-        local mark = redis.call('HGET', key, ARGV[2]) or '0'
-        if mark ~= ARGV[3] or mark == ARGV[4] then return mark end
-        redis.call('HSET', key, ARGV[2], ARGV[4])
-        return ARGV[4]
+        local key = $prefix .. $runTail.outboxMarks
+        local mark = redis.call('HGET', key, $arg.outbox) or '0'
+        if mark ~= $arg.expected or mark == $arg.new then return mark end
+        redis.call('HSET', key, $arg.outbox, $arg.new)
+        return $arg.new
         """)
 }

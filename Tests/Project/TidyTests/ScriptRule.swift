@@ -6,6 +6,8 @@ extension Rule {
         guard file.isSwift, file.module != nil, file.contains("RedisScript") else { return [] }
         return file.lines.enumerated().compactMap { index, line in
             guard startsScript(line, after: index > 0 ? file.lines[index - 1] : "") else { return nil }
+            // `ContractTests` reads the contracts themselves.
+            if file.lines[index...].prefix(8).contains(where: { $0.contains("contract: ") }) { return nil }
             let comment = documentation(above: index, in: file)
             let missing = ["KEYS", "ARGV", "Returns"].filter { !comment.contains($0) }
             if missing.isEmpty { return nil }

@@ -71,7 +71,7 @@ extension TransactionTests {
             let id = try await store.storeID()
             try await cluster.store.send(RedisCommand("FLUSHALL"))
             try await cluster.store.send(
-                RedisCommand("SET", RedisArgument(store.key("outbox", "store")), RedisArgument(id)))
+                RedisCommand("SET", RedisArgument(store.key(.outbox, "store")), RedisArgument(id)))
             #expect(try await relay.sendBatch() == 1)
             #expect(try await relay.sendBatch() == 0)
             guard case .created(let started) = try await cluster.runs.entries(of: "payout")[0].event else {

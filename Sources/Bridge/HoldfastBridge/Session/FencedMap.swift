@@ -93,7 +93,7 @@ struct FencedMap: Sendable {
     ///   most entries.
     /// - Returns: pairs of key and value.
     static let range: RedisScript = RedisScript(
-        name: "map.range",
+        ofRuns: "map.range", parameters: "map",
         StoredMap.lua + """
             local found
             if ARGV[5] == '1' then

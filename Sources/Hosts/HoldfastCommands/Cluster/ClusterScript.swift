@@ -8,8 +8,9 @@ struct ClusterScript: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "script", abstract: "Print a Lua script that Holdfast runs on the servers, for a review.",
         discussion: """
-            Prints the whole script, with names such as $field.token for its Redis keys, fields, arguments and \
-            replies. A comment before each fragment says where it is declared, what it needs and what it defines. \
+            Prints the script's contract: its keys, its arguments, its replies, and what is atomic. Then comes the \
+            whole script, with names such as $field.token for its keys, fields, arguments and replies. \
+            A comment before each fragment says where it is declared, what it needs and what it defines. \
             The end lists the Lua that each name stands for. Without a name, the command lists the scripts of locks, \
             jobs and runs.
 

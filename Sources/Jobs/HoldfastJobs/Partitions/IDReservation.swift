@@ -147,13 +147,14 @@ package struct IDReservation: Sendable {
 
     private enum Call: String, ScriptParameter { case head, token }
 
-    /// Reserves ids.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: the beginning of the reservations' keys; the token; the ids.
-    /// - Returns: nothing.
     static let reserve: RedisScript = RedisScript(
         name: "reserve", names: Call.names(from: 1),
+        contract: """
+            Reserves ids.
+
+            - ARGV: the beginning of the reservations' keys; the token; the ids.
+            - Returns: nothing.
+            """,
         """
         local now = tonumber(redis.call('TIME')[1])
         for at = $#arg.rest, #ARGV do
@@ -164,12 +165,13 @@ package struct IDReservation: Sendable {
         end
         """)
 
-    /// Gives reservations up.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: as for ``reserve``.
-    /// - Returns: nothing.
     static let release: RedisScript = RedisScript(
         name: "release", names: Call.names(from: 1),
+        contract: """
+            Gives reservations up.
+
+            - ARGV: as for `reserve`.
+            - Returns: nothing.
+            """,
         "for at = $#arg.rest, #ARGV do redis.call('ZREM', $arg.head .. ARGV[at], $arg.token) end")
 }

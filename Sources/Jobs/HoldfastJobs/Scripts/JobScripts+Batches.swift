@@ -10,25 +10,27 @@ extension JobScripts {
 
     enum Stage: String, ScriptParameter { case queue, batch, prepared, isLast, renamed }
 
-    /// Prepares a piece of a large batch: checks the jobs as ``enqueue`` does, and writes their records. They get the
-    /// status `created` and are in no queue. The last piece completes the batch, in the same step.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; queue; the batch's id; how many of its jobs are prepared already; 1 with the last piece, else 0;
-    ///   the jobs of earlier pieces that were replaced by live ones, as a JSON object of ids; then sections as for
-    ///   ``enqueue``.
-    /// - Returns: as ``enqueue``, or `{'lost'}` if the batch cannot be completed any more.
-    ///
-    /// Until the batch is complete, its jobs count as over for everybody else, so a producer that dies holds up nobody:
-    ///
-    /// | key | content |
-    /// |---|---|
-    /// | `rq:hf:batch:<batch>` | the jobs, in their order |
-    /// | `rq:hf:staged` | incomplete batches, by the time when ``settle`` may delete them; 0 if they are spoiled |
-    /// | `rq:hf:batches` | complete batches, whose jobs ``settle`` enqueues, by the time when it may go on |
-    /// | field `hf_batch` of a job | the batch, a space, and the placement |
     static let stage = RedisScript(
         name: "stage", names: Lua.names(with: Stage.self),
+        contract: """
+            Prepares a piece of a large batch: checks the jobs as `enqueue` does, and writes their records. They get the
+            status `created` and are in no queue. The last piece completes the batch, in the same step.
+
+            - ARGV: prefix; queue; the batch's id; how many of its jobs are prepared already; 1 with the last piece,
+              else 0; the jobs of earlier pieces that were replaced by live ones, as a JSON object of ids; then sections
+              as for `enqueue`.
+            - Returns: as `enqueue`, or `{'lost'}` if the batch cannot be completed any more.
+
+            Until the batch is complete, its jobs count as over for everybody else, so a producer that dies holds up
+            nobody:
+
+            | key | content |
+            |---|---|
+            | `rq:hf:batch:<batch>` | the jobs, in their order |
+            | `rq:hf:staged` | incomplete batches, by the time when `settle` may delete them; 0 if they are spoiled |
+            | `rq:hf:batches` | complete batches, whose jobs `settle` enqueues, by the time when it may go on |
+            | field `hf_batch` of a job | the batch, a space, and the placement |
+            """,
         [Lua.prelude, Lua.lenient, Lua.append, Lua.limits, Lua.standing, Lua.create] + """
             local batch, before = $arg.batch, tonumber($arg.prepared)
             local list, staged, complete = $key.batch(batch), $key.staged, $key.batches
@@ -70,17 +72,18 @@ extension JobScripts {
 
     enum Settle: String, ScriptParameter { case batch, deletes }
 
-    /// Enqueues some of the jobs of complete batches, and deletes those of batches that their producers have left.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; a batch, or '' for all; 1 if that batch shall be deleted, should it be incomplete, else 0.
-    /// - Returns: `{trouble, more}`: the first error, or ''; 1 if there is more to do, else 0.
-    ///
-    /// Atomic: a job leaves its batch and gets its place together, so a crash loses none, and any number of producers
-    /// and workers can call this at the same time. If a key that a job needs has the wrong type, the batch waits for
-    /// 5 s.
     static let settle = RedisScript(
         name: "settle", names: Lua.names(with: Settle.self),
+        contract: """
+            Enqueues some of the jobs of complete batches, and deletes those of batches that their producers have left.
+
+            - ARGV: prefix; a batch, or '' for all; 1 if that batch shall be deleted, should it be incomplete, else 0.
+            - Returns: `{trouble, more}`: the first error, or ''; 1 if there is more to do, else 0.
+
+            Atomic: a job leaves its batch and gets its place together, so a crash loses none, and any number of
+            producers and workers can call this at the same time. If a key that a job needs has the wrong type, the
+            batch waits for 5 s.
+            """,
         [Lua.prelude, Lua.lenient, Lua.append, Lua.limits, Lua.standing, Lua.create] + """
             local staged, complete, looked = $key.staged, $key.batches, 0
             local function own(id, batch)

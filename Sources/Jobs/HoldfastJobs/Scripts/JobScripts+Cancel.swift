@@ -3,37 +3,40 @@ import HoldfastRedis
 extension JobScripts {
     enum Cancel: String, ScriptParameter { case job, freesDependents }
 
-    /// Cancels a job that waits.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; job; 1 to enqueue its dependents as if it had finished, else 0.
-    /// - Returns: `{'canceled', enqueued, waiting, entries}`: how many dependents were enqueued, and how many still
-    ///   wait. `entries` lists what ``wake`` must work off, because they are many. Or `{status}` if the job has ended
-    ///   or runs, or `{'missing'}`; then nothing was written.
-    ///
-    /// Atomic, so no worker can take the job between the test and its removal from the queue.
     static let cancel = RedisScript(
         name: "cancel", names: Lua.names(with: Cancel.self),
+        contract: """
+            Cancels a job that waits.
+
+            - ARGV: prefix; job; 1 to enqueue its dependents as if it had finished, else 0.
+            - Returns: `{'canceled', enqueued, waiting, entries}`: how many dependents were enqueued, and how many still
+              wait. `entries` lists what `wake` must work off, because they are many. Or `{status}` if the job has ended
+              or runs, or `{'missing'}`; then nothing was written.
+
+            Atomic, so no worker can take the job between the test and its removal from the queue.
+            """,
         [Lua.prelude, Lua.cancel] + "return cancelJob($arg.job, $arg.freesDependents == '1')")
 
     enum Stop: String, ScriptParameter { case job, execution, tellsWorkers, reason }
 
-    /// Ends the running executions of a job. As in RQ, the job gets the status `stopped`, an entry among the failed
-    /// jobs and a failed result. It is not retried, and its dependents still wait.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; job; the execution to stop, or '' for all; 1 to tell the workers, else 0; the reason (base64 of
-    ///   zlib).
-    /// - Returns: for each execution `{execution, worker, what}`. `stopped`: the stop is recorded, and the lease is
-    ///   gone. `asked`: a Python worker was told to stop it, and records that itself (only if workers are told).
-    ///   `unheard`: the message did not reach it. The list is empty if the job does not run. If one execution was given
-    ///   that had been stopped before, the list has it again, so a repeated call gets the same answer. `missing` if
-    ///   there is no such job.
-    ///
-    /// Atomic: either the execution was still registered and is now stopped, or its own outcome was recorded before.
-    /// Later outcomes are refused, so a worker that misses the message learns of the stop from its next renewal.
     static let stop = RedisScript(
         name: "stop", names: Lua.names(with: Stop.self),
+        contract: """
+            Ends the running executions of a job. As in RQ, the job gets the status `stopped`, an entry among the failed
+            jobs and a failed result. It is not retried, and its dependents still wait.
+
+            - ARGV: prefix; job; the execution to stop, or '' for all; 1 to tell the workers, else 0; the reason (base64
+              of zlib).
+            - Returns: for each execution `{execution, worker, what}`. `stopped`: the stop is recorded, and the lease is
+              gone. `asked`: a Python worker was told to stop it, and records that itself (only if workers are told).
+              `unheard`: the message did not reach it. The list is empty if the job does not run. If one execution was
+              given that had been stopped before, the list has it again, so a repeated call gets the same answer.
+              `missing` if there is no such job.
+
+            Atomic: either the execution was still registered and is now stopped, or its own outcome was recorded
+            before. Later outcomes are refused, so a worker that misses the message learns of the stop from its next
+            renewal.
+            """,
         [
             Lua.prelude, Lua.lenient, Lua.release, Lua.retain, Lua.span, Lua.record, Lua.count, Lua.leave, Lua.evict,
             Lua.follow,
@@ -72,18 +75,19 @@ extension JobScripts {
 
     enum Delete: String, ScriptParameter { case job, evenIfRunning, freesDependents }
 
-    /// Deletes a job, its results and all its entries in lists.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; job; 1 to delete it even if it runs, else 0; 1 to enqueue its dependents as if it had finished,
-    ///   else 0.
-    /// - Returns: `{'deleted', enqueued, waiting, entries}` as ``cancel``. Or `{'started'}` if it runs, or
-    ///   `{'missing'}`; then nothing was written.
-    ///
-    /// Atomic. A running execution loses its lease: its outcome is refused, and its worker is told to stop the handler.
-    /// Keys of the wrong type are left alone.
     static let delete = RedisScript(
         name: "delete", names: Lua.names(with: Delete.self),
+        contract: """
+            Deletes a job, its results and all its entries in lists.
+
+            - ARGV: prefix; job; 1 to delete it even if it runs, else 0; 1 to enqueue its dependents as if it had
+              finished, else 0.
+            - Returns: `{'deleted', enqueued, waiting, entries}` as `cancel`. Or `{'started'}` if it runs, or
+              `{'missing'}`; then nothing was written.
+
+            Atomic. A running execution loses its lease: its outcome is refused, and its worker is told to stop the
+            handler. Keys of the wrong type are left alone.
+            """,
         [Lua.prelude, Lua.lenient, Lua.release, Lua.push, Lua.wake, Lua.leave, Lua.evict, Lua.settle, Lua.disown] + """
             local job, force, free = $arg.job, $arg.evenIfRunning == '1', $arg.freesDependents == '1'
             local hash = $key.job(job)

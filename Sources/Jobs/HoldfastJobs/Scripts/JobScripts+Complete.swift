@@ -20,42 +20,45 @@ extension JobScripts {
         Lua.names(with: Complete.self) + SuccessSection.names("section", from: 0)
         + PlainSuccess.names("success", from: 0) + Outcome.names("one", of: "one", from: 1)
 
-    /// Records the outcomes of a batch of executions. Each is recorded only if the execution is still registered.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; worker; the number of sections; the sections; the other outcomes.
-    ///   - A section holds successes of one queue with the same `keep`, which is not negative: the queue; `keep` as the
-    ///     take has returned it; the seconds that they ran together; their number; then for each the job, the
-    ///     execution, its start (Unix seconds, for the result) and `value`.
-    ///   - Every other outcome has nine arguments: queue; job; execution; its start; the seconds that it ran; `kind`;
-    ///     `value`; `rule`; `keep`.
-    ///   - `kind` decides what `value` is. `value`: the return value in base64, or '' for none. `failure` and `later`:
-    ///     the reason (base64 of zlib). `return`: 1 if the handler was called, else 0. A `refusal` is a `failure` of a
-    ///     function that did nothing, and `unsuited` one of a function that the worker could not call.
-    ///   - `rule` of a `failure` is `never`, or the random number in 0..<1 for a policy with jitter (RQ's retries_left
-    ///     and retry_intervals decide). `rule` of `later` is the pause in seconds and the maximum number of such pauses
-    ///     (RQ's number_of_retries counts them).
-    /// - Returns: `{trouble, section, …, verdict, …}`. `trouble` is the first error in one job's keys, or ''; it does
-    ///   not affect the other jobs. For each section `finished`, if that is true for all of it, or a list of verdicts.
-    ///   Then a verdict for each other outcome, in their order:
-    ///   - `finished`; `failed`, `requeued` or `scheduled` (after a failure); `returned`; `stopped` (on request, before
-    ///     it ended).
-    ///   - `repeated`: this execution's outcome was recorded before. So it is safe to send it again after a lost reply.
-    ///   - `stale`: the execution is no longer registered, or its job was canceled. No outcome was written.
-    ///   - `gone`: the job was deleted meanwhile.
-    ///
-    /// Atomic: the check of the lease, the result, the registries, the statistics and the release of dependents happen
-    /// together or not at all. If a result is kept for 0 seconds, the whole record is deleted, as in RQ. Then a mark
-    /// stays for two minutes, so that a repeat is still recognised. Unfinished jobs return to the front of their queue
-    /// in the order of the batch. That counts neither as a retry nor as a crash.
-    ///
-    /// If Lua itself fails in the middle of one outcome, because a record holds unexpected values, only that job fails,
-    /// and `trouble` says why.
-    ///
-    /// A plain success costs four commands, or none if its result is not kept. Most outcomes are plain successes.
-    /// Everything else is done once per batch.
     static let complete = RedisScript(
         name: "complete", minimumVersion: minimumVersion, feature: feature, names: completeNames,
+        contract: """
+            Records the outcomes of a batch of executions. Each is recorded only if the execution is still registered.
+
+            - ARGV: prefix; worker; the number of sections; the sections; the other outcomes.
+              - A section holds successes of one queue with the same `keep`, which is not negative: the queue; `keep` as
+                the take has returned it; the seconds that they ran together; their number; then for each the job, the
+                execution, its start (Unix seconds, for the result) and `value`.
+              - Every other outcome has nine arguments: queue; job; execution; its start; the seconds that it ran;
+                `kind`; `value`; `rule`; `keep`.
+              - `kind` decides what `value` is. `value`: the return value in base64, or '' for none. `failure` and
+                `later`: the reason (base64 of zlib). `return`: 1 if the handler was called, else 0. A `refusal` is a
+                `failure` of a function that did nothing, and `unsuited` one of a function that the worker could not
+                call.
+              - `rule` of a `failure` is `never`, or the random number in 0..<1 for a policy with jitter (RQ's
+                retries_left and retry_intervals decide). `rule` of `later` is the pause in seconds and the maximum
+                number of such pauses (RQ's number_of_retries counts them).
+            - Returns: `{trouble, section, …, verdict, …}`. `trouble` is the first error in one job's keys, or ''; it
+              does not affect the other jobs. For each section `finished`, if that is true for all of it, or a list of
+              verdicts. Then a verdict for each other outcome, in their order:
+              - `finished`; `failed`, `requeued` or `scheduled` (after a failure); `returned`; `stopped` (on request,
+                before it ended).
+              - `repeated`: this execution's outcome was recorded before. So it is safe to send it again after a lost
+                reply.
+              - `stale`: the execution is no longer registered, or its job was canceled. No outcome was written.
+              - `gone`: the job was deleted meanwhile.
+
+            Atomic: the check of the lease, the result, the registries, the statistics and the release of dependents
+            happen together or not at all. If a result is kept for 0 seconds, the whole record is deleted, as in RQ.
+            Then a mark stays for two minutes, so that a repeat is still recognised. Unfinished jobs return to the front
+            of their queue in the order of the batch. That counts neither as a retry nor as a crash.
+
+            If Lua itself fails in the middle of one outcome, because a record holds unexpected values, only that job
+            fails, and `trouble` says why.
+
+            A plain success costs four commands, or none if its result is not kept. Most outcomes are plain successes.
+            Everything else is done once per batch.
+            """,
         [
             Lua.prelude, Lua.lenient, Lua.count, Lua.plainSuccess, Lua.attempt, Lua.push, Lua.retain, Lua.span,
             Lua.record, Lua.wake, Lua.follow, Lua.prune, Lua.fail, Lua.outcome, Lua.retry, Lua.success,

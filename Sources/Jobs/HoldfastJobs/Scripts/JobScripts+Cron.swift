@@ -3,17 +3,18 @@ import HoldfastRedis
 extension JobScripts {
     enum CronDefine: String, ScriptParameter { case name, entry, due, mostEntries }
 
-    /// Defines a cron entry.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; name; the entry (``StoredCronEntry/Record`` in JSON); when it is due next (Unix seconds, '' for
-    ///   never); how many entries there may be.
-    /// - Returns: 1, or 0 if the table is full.
-    ///
-    /// Atomic: an entry and its due time change together. If the schedule and the zone are unchanged, the due time
-    /// stays, so a restart neither drops nor moves a tick. A paused entry stays paused.
     static let cronDefine = RedisScript(
         name: "cronDefine", names: Lua.names(with: CronDefine.self),
+        contract: """
+            Defines a cron entry.
+
+            - ARGV: prefix; name; the entry (`StoredCronEntry/Record` in JSON); when it is due next (Unix seconds, ''
+              for never); how many entries there may be.
+            - Returns: 1, or 0 if the table is full.
+
+            Atomic: an entry and its due time change together. If the schedule and the zone are unchanged, the due time
+            stays, so a restart neither drops nor moves a tick. A paused entry stays paused.
+            """,
         """
         local P, name, entry, due = $prefix, $arg.name, $arg.entry, $arg.due
         local table, times = $key.cron, $key.cronTimes
@@ -31,15 +32,16 @@ extension JobScripts {
 
     enum CronRemove: String, ScriptParameter { case name }
 
-    /// Removes a cron entry and its history. Its jobs stay.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; name.
-    /// - Returns: 1, or 0 if there was none.
-    ///
-    /// Atomic, so that no scheduler sees half of it.
     static let cronRemove = RedisScript(
         name: "cronRemove", names: Lua.names(with: CronRemove.self),
+        contract: """
+            Removes a cron entry and its history. Its jobs stay.
+
+            - ARGV: prefix; name.
+            - Returns: 1, or 0 if there was none.
+
+            Atomic, so that no scheduler sees half of it.
+            """,
         """
         local P, name = $prefix, $arg.name
         redis.call('ZREM', $key.cronTimes, name)
@@ -51,15 +53,16 @@ extension JobScripts {
 
     enum CronPause: String, ScriptParameter { case name, pauses, due }
 
-    /// Pauses a cron entry, or resumes it.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; name; 1 to pause, else 0; when a resumed entry is due next, as for ``cronDefine``.
-    /// - Returns: 1, or 0 if there is no such entry.
-    ///
-    /// Atomic: no tick follows the pause.
     static let cronPause = RedisScript(
         name: "cronPause", names: Lua.names(with: CronPause.self),
+        contract: """
+            Pauses a cron entry, or resumes it.
+
+            - ARGV: prefix; name; 1 to pause, else 0; when a resumed entry is due next, as for `cronDefine`.
+            - Returns: 1, or 0 if there is no such entry.
+
+            Atomic: no tick follows the pause.
+            """,
         """
         local table, name = $prefix .. $head.cron, $arg.name
         if redis.call('HEXISTS', table, name) == 0 then return 0 end
@@ -74,16 +77,17 @@ extension JobScripts {
 
     enum CronDue: String, ScriptParameter { case most }
 
-    /// Finds the cron entries that are due.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; how many at most.
-    /// - Returns: `{now, next, {name, due, entry}, …}`: the server's time, and when the next of the other entries is
-    ///   due ('' for none), both in Unix seconds.
-    ///
-    /// Atomic, so that the times match the entries.
     static let cronDue = RedisScript(
         name: "cronDue", names: Lua.names(with: CronDue.self),
+        contract: """
+            Finds the cron entries that are due.
+
+            - ARGV: prefix; how many at most.
+            - Returns: `{now, next, {name, due, entry}, …}`: the server's time, and when the next of the other entries
+              is due ('' for none), both in Unix seconds.
+
+            Atomic, so that the times match the entries.
+            """,
         [Lua.prelude] + """
             local times, out = $key.cronTimes, { STAMP, '' }
             local due = redis.call('ZRANGEBYSCORE', times, '-inf', NOW, 'WITHSCORES', 'LIMIT', 0, tonumber($arg.most))
@@ -109,20 +113,21 @@ extension JobScripts {
 
     enum CronTick: String, ScriptParameter { case name, entry, due, next, queue, job, placement }
 
-    /// Enqueues the job of a cron entry that is due, and sets when the entry is due next.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; name; the entry as it was read; when it was due (Unix seconds); when it is due next ('' for
-    ///   never); its queue; the job's id; the placement; then the job's fields (field, value, …), as for ``enqueue``.
-    ///   With '' as the id, only the time is set, and the reply is `moved`.
-    /// - Returns: `enqueued`. `live` if a job with this id or unique key is live; the tick is then skipped. `taken` if
-    ///   another scheduler was first or the entry has changed; nothing is written. Or an error that names a key of the
-    ///   wrong type; nothing is written, so the tick is tried again.
-    ///
-    /// Atomic: a tick creates one job, however many schedulers run, with or without a leader. Also keeps RQ's history
-    /// of the entry (`rq:cron_jobs`, `rq:cron_job:<name>:jobs`, 1000 ids, a year).
     static let cronTick = RedisScript(
         name: "cronTick", names: Lua.names(with: CronTick.self),
+        contract: """
+            Enqueues the job of a cron entry that is due, and sets when the entry is due next.
+
+            - ARGV: prefix; name; the entry as it was read; when it was due (Unix seconds); when it is due next ('' for
+              never); its queue; the job's id; the placement; then the job's fields (field, value, …), as for `enqueue`.
+              With '' as the id, only the time is set, and the reply is `moved`.
+            - Returns: `enqueued`. `live` if a job with this id or unique key is live; the tick is then skipped. `taken`
+              if another scheduler was first or the entry has changed; nothing is written. Or an error that names a key
+              of the wrong type; nothing is written, so the tick is tried again.
+
+            Atomic: a tick creates one job, however many schedulers run, with or without a leader. Also keeps RQ's
+            history of the entry (`rq:cron_jobs`, `rq:cron_job:<name>:jobs`, 1000 ids, a year).
+            """,
         [Lua.prelude, Lua.lenient, Lua.append, Lua.limits, Lua.standing, Lua.create] + """
             local name, entry, due, after, queue, job = $arg.name, $arg.entry, $arg.due, $arg.next, $arg.queue, $arg.job
             local times, extras = $key.cronTimes, $arg.placement ~= '' and cjson.decode($arg.placement) or NOTHING

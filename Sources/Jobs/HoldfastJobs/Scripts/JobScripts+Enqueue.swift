@@ -14,30 +14,32 @@ extension JobScripts {
     private static let sectionNames: LuaNames =
         Lua.names + SectionHead.names("section", from: 0) + SectionJob.names("job", from: 0)
 
-    /// Enqueues jobs of one queue: all or none.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; queue; then sections (``EnqueueSection``) of jobs that share their placement and most fields.
-    ///   - A section: the placement; the number of its jobs; the number of arguments for the shared fields; the shared
-    ///     fields (field, value, …); then for each job its id, `data` and `description`.
-    ///   - The placement is '' or a JSON object: `front`; `ttl` (seconds in the queue); `at` (Unix seconds) or `delay`
-    ///     (seconds); `unique` (a key) and `adopt` (return the live job of that key instead of refusing); `after` (ids)
-    ///     and `tolerant` (their failure is fine too); `group`; `limit` (a key); `once` (a job with this id that has
-    ///     ended counts as live); `reservation` (the token of an ``IDReservation``).
-    ///   - The script itself sets the fields `status`, `created_at` and `enqueued_at`, by the server's clock.
-    ///   - One more argument may follow the sections: a function that must not be in ``RQKeys/guarded``.
-    /// - Returns: `{'ok'}`. Or `{'ok', id, …}` with one id per job, if live jobs were adopted in place of some. Or
-    ///   `{'live', id, …}`: the live jobs (created, waiting, running, deferred or scheduled) that prevent it. Or
-    ///   `{'guarded'}`. Or an error that names a key of the wrong type, or a reservation that has lapsed. Then no job
-    ///   is written.
-    ///
-    /// Atomic: no other client sees a record that is not in its queue yet, or takes an id or a unique key between the
-    /// test and the write. The id of a job that has ended (finished, failed, stopped, canceled) can be used again: its
-    /// old record, results and registry entries are deleted, and only its execution token goes on counting.
-    ///
-    /// Most jobs have new ids and go to the end of the queue. They cost one command each.
     static let enqueue = RedisScript(
         name: "enqueue", names: Lua.names,
+        contract: """
+            Enqueues jobs of one queue: all or none.
+
+            - ARGV: prefix; queue; then sections (`EnqueueSection`) of jobs that share their placement and most fields.
+              - A section: the placement; the number of its jobs; the number of arguments for the shared fields; the
+                shared fields (field, value, …); then for each job its id, `data` and `description`.
+              - The placement is '' or a JSON object: `front`; `ttl` (seconds in the queue); `at` (Unix seconds) or
+                `delay` (seconds); `unique` (a key) and `adopt` (return the live job of that key instead of refusing);
+                `after` (ids) and `tolerant` (their failure is fine too); `group`; `limit` (a key); `once` (a job with
+                this id that has ended counts as live); `reservation` (the token of an `IDReservation`).
+              - The script itself sets the fields `status`, `created_at` and `enqueued_at`, by the server's clock.
+              - One more argument may follow the sections: a function that must not be in `RQKeys/guarded`.
+            - Returns: `{'ok'}`. Or `{'ok', id, …}` with one id per job, if live jobs were adopted in place of some. Or
+              `{'live', id, …}`: the live jobs (created, waiting, running, deferred or scheduled) that prevent it. Or
+              `{'guarded'}`. Or an error that names a key of the wrong type, or a reservation that has lapsed. Then no
+              job is written.
+
+            Atomic: no other client sees a record that is not in its queue yet, or takes an id or a unique key between
+            the test and the write. The id of a job that has ended (finished, failed, stopped, canceled) can be used
+            again: its old record, results and registry entries are deleted, and only its execution token goes on
+            counting.
+
+            Most jobs have new ids and go to the end of the queue. They cost one command each.
+            """,
         [
             Lua.prelude, Lua.lenient, Lua.append, readSections(behind: Enqueue.self), refuseGuarded, enqueuePlainly,
             Lua.limits, Lua.standing, Lua.create, judgeSections(),
@@ -147,15 +149,16 @@ extension JobScripts {
 
     enum EnqueueCopies: String, ScriptParameter { case queue, job }
 
-    /// Puts copies of a job behind it, at the end of its queue. If that job was refused, it deletes the copies.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; queue; the job; its copies.
-    /// - Returns: 1 if the copies are enqueued, 0 if they are deleted.
-    ///
-    /// Runs at the end of the transaction that creates the copies; see ``EnqueueCopies``.
     static let enqueueCopies = RedisScript(
         name: "enqueueCopies", names: Lua.names(with: EnqueueCopies.self),
+        contract: """
+            Puts copies of a job behind it, at the end of its queue. If that job was refused, it deletes the copies.
+
+            - ARGV: prefix; queue; the job; its copies.
+            - Returns: 1 if the copies are enqueued, 0 if they are deleted.
+
+            Runs at the end of the transaction that creates the copies; see `EnqueueCopies`.
+            """,
         """
         local list, records = $prefix .. $head.queue .. $arg.queue, $prefix .. $head.job
         if redis.call('EXISTS', records .. $arg.job) == 0 then

@@ -6,22 +6,24 @@ extension JobScripts {
 
     package enum Renew: String, ScriptParameter { case worker, lease, margin }
 
-    /// Renews the leases of a worker's executions.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; worker; lease in milliseconds; margin in seconds; then for each execution its queue, job,
-    ///   execution id and when it was claimed (Unix seconds).
-    /// - Returns: `{trouble, verdict, verdict, …}`. The verdict on an execution is 1 (renewed), 0 (the lease is lost:
-    ///   the execution is no longer registered, or its job was deleted) or -1 (not renewed, because its keys cannot be
-    ///   used). `trouble` is the first error in one execution's keys, or ''; it does not affect the others.
-    ///
-    /// An execution has its lease as long as it is in `rq:wip`. The test and the renewal are atomic, so a lease that
-    /// was taken away never comes back. The first renewal also creates RQ's records of the execution. The lease itself
-    /// is written last, so an error before that renews nothing.
     package static let renew = RedisScript(
         name: "renew",
         names: Lua.names(with: Renew.self)
             + .list("lease", of: "ARGV", from: 0, ["queue", "job", "execution", "claimed"]),
+        contract: """
+            Renews the leases of a worker's executions.
+
+            - ARGV: prefix; worker; lease in milliseconds; margin in seconds; then for each execution its queue, job,
+              execution id and when it was claimed (Unix seconds).
+            - Returns: `{trouble, verdict, verdict, …}`. The verdict on an execution is 1 (renewed), 0 (the lease is
+              lost: the execution is no longer registered, or its job was deleted) or -1 (not renewed, because its keys
+              cannot be used). `trouble` is the first error in one execution's keys, or ''; it does not affect the
+              others.
+
+            An execution has its lease as long as it is in `rq:wip`. The test and the renewal are atomic, so a lease
+            that was taken away never comes back. The first renewal also creates RQ's records of the execution. The
+            lease itself is written last, so an error before that renews nothing.
+            """,
         [Lua.prelude, Lua.lenient, Lua.attempt, Lua.release, Lua.enrol] + """
             local worker, lease, margin = $arg.worker, tonumber($arg.lease) / 1000, tonumber($arg.margin)
             local deadline = NOW + lease
@@ -55,30 +57,31 @@ extension JobScripts {
 
     enum Repair: String, ScriptParameter { case most, crashLimit, reason }
 
-    /// Takes executions with an expired lease away from their workers, and returns their jobs to the front of the
-    /// queue. A job fails instead if this has happened to it too often.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; how many executions at most; after how many crashes a job fails; the reason of that
-    ///   failure (base64 of zlib); the queues.
-    /// - Returns: `{trouble, more, execution, execution, …}`, an execution as `{queue, job, execution, worker, crashes,
-    ///   what, overdue}`.
-    ///   - `what` is `requeued`, `failed` (too many crashes) or `dropped`. `dropped` means that there was no job to
-    ///     return: it was deleted, completed by a Python worker, overwritten, or another execution of it runs.
-    ///   - `overdue` is the number of milliseconds since the lease ended.
-    ///   - `trouble` is the first error in keys that cannot be used, or ''; it does not affect the other executions and
-    ///     queues.
-    ///   - `more` is 1 if there may be more to do, else 0.
-    ///
-    /// The lease of a Holdfast worker ends at its score in `rq:lease`. Python's workers have no entry there; their
-    /// executions end at their score in `rq:wip`. An execution leaves `rq:wip` and its job enters the queue atomically,
-    /// so any number of workers may run this script at the same time. If a queue's key has the wrong type, its
-    /// executions stay registered until it can take jobs again.
-    ///
-    /// Also removes finished and failed jobs from their registries when their time is over (``maximumExpired`` at
-    /// most), and a few workers with expired records from RQ's lists.
     static let repair = RedisScript(
         name: "repair", names: Lua.names(with: Repair.self),
+        contract: """
+            Takes executions with an expired lease away from their workers, and returns their jobs to the front of the
+            queue. A job fails instead if this has happened to it too often.
+
+            - ARGV: prefix; how many executions at most; after how many crashes a job fails; the reason of that failure
+              (base64 of zlib); the queues.
+            - Returns: `{trouble, more, execution, execution, …}`, an execution as `{queue, job, execution, worker,
+              crashes, what, overdue}`.
+              - `what` is `requeued`, `failed` (too many crashes) or `dropped`. `dropped` means that there was no job to
+                return: it was deleted, completed by a Python worker, overwritten, or another execution of it runs.
+              - `overdue` is the number of milliseconds since the lease ended.
+              - `trouble` is the first error in keys that cannot be used, or ''; it does not affect the other executions
+                and queues.
+              - `more` is 1 if there may be more to do, else 0.
+
+            The lease of a Holdfast worker ends at its score in `rq:lease`. Python's workers have no entry there; their
+            executions end at their score in `rq:wip`. An execution leaves `rq:wip` and its job enters the queue
+            atomically, so any number of workers may run this script at the same time. If a queue's key has the wrong
+            type, its executions stay registered until it can take jobs again.
+
+            Also removes finished and failed jobs from their registries when their time is over (`maximumExpired` at
+            most), and a few workers with expired records from RQ's lists.
+            """,
         [Lua.prelude, Lua.lenient, Lua.attempt, Lua.release, Lua.push, Lua.failing, Lua.countCrash] + """
             forgive()
             local left, tolerance, reason, out = tonumber($arg.most), tonumber($arg.crashLimit), $arg.reason, { '', 0 }

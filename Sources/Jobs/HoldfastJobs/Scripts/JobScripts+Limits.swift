@@ -3,23 +3,24 @@ import HoldfastRedis
 extension JobScripts {
     enum Refill: String, ScriptParameter { case interval }
 
-    /// Frees the places of jobs that neither wait nor run any more, and admits waiting jobs.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; how many milliseconds must pass until another call, from any worker, begins a round again;
-    ///   within a round, the cursor of the last reply.
-    /// - Returns: `{trouble, more, cursor}`: the first error in one limit's keys, or '', which does not affect the
-    ///   other limits; 1 if the round continues, else 0; and where.
-    ///
-    /// A finished job's place is reused immediately. This script is for jobs that end in another way (canceled,
-    /// deleted, expired, lost with their worker), and for rates, which admit jobs as time passes. It also deletes
-    /// limits without jobs.
-    ///
-    /// A round visits every limit. One call visits some 100, looks at 500 places and admits 250 jobs at most. It picks
-    /// places at random, so later rounds reach the rest.
     static let refill = RedisScript(
         name: "refill", minimumVersion: minimumVersion, feature: feature,
         names: Lua.names(with: Refill.self) + .macros(["arg.cursor": "ARGV[$#arg.rest]"]),
+        contract: """
+            Frees the places of jobs that neither wait nor run any more, and admits waiting jobs.
+
+            - ARGV: prefix; how many milliseconds must pass until another call, from any worker, begins a round again;
+              within a round, the cursor of the last reply.
+            - Returns: `{trouble, more, cursor}`: the first error in one limit's keys, or '', which does not affect the
+              other limits; 1 if the round continues, else 0; and where.
+
+            A finished job's place is reused immediately. This script is for jobs that end in another way (canceled,
+            deleted, expired, lost with their worker), and for rates, which admit jobs as time passes. It also deletes
+            limits without jobs.
+
+            A round visits every limit. One call visits some 100, looks at 500 places and admits 250 jobs at most. It
+            picks places at random, so later rounds reach the rest.
+            """,
         [Lua.prelude, Lua.lenient, Lua.limits] + """
             local gate, cursor = $key.refill, $arg.cursor or '0'
             if not $arg.cursor and call('EXISTS', gate) == 1 then return { '', 0, cursor } end
@@ -48,15 +49,16 @@ extension JobScripts {
             return { trouble, $page.cursor == '0' and 0 or 1, $page.cursor }
             """)
 
-    /// Lists limits.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; their keys.
-    /// - Returns: for each `{key, concurrency, interval, burst, allowed, waiting}`, with '' for missing values.
-    ///
-    /// Reads only. Atomic, so the numbers of a limit are consistent. Keys that cannot be read count as empty.
     static let listLimits = RedisScript(
         name: "listLimits", names: Lua.names,
+        contract: """
+            Lists limits.
+
+            - ARGV: prefix; their keys.
+            - Returns: for each `{key, concurrency, interval, burst, allowed, waiting}`, with '' for missing values.
+
+            Reads only. Atomic, so the numbers of a limit are consistent. Keys that cannot be read count as empty.
+            """,
         [Lua.prelude, Lua.lenient] + """
             local out = {}
             call = lenient

@@ -3,23 +3,24 @@ package import HoldfastRedis
 extension JobScripts {
     enum Promote: String, ScriptParameter { case most }
 
-    /// Moves scheduled jobs that are due into their queues, and dependents that a Python worker has left behind.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; how many jobs at most; the queues.
-    /// - Returns: `{trouble, moved, more}`: the first error in keys that cannot be used, or ''; how many jobs were
-    ///   moved; 1 if there may be more to move, else 0.
-    ///
-    /// When the dependencies of a job are met, RQ moves it to `rq:ready:<queue>`, and then into its queue. If the
-    /// worker dies between the two steps, RQ's maintenance does the second one, and so does this script.
-    ///
-    /// Scheduled jobs are left to Python's scheduler while it has the queue's lock. It reads them and enqueues them in
-    /// two steps, so a job that this script moved in between would run twice.
-    ///
-    /// Atomic, so two workers never enqueue a job twice. A job that is gone, is canceled or waits elsewhere only loses
-    /// its entry. If a queue's key has the wrong type, its jobs stay scheduled until it can take jobs again.
     package static let promote = RedisScript(
         name: "promote", names: Lua.names(with: Promote.self),
+        contract: """
+            Moves scheduled jobs that are due into their queues, and dependents that a Python worker has left behind.
+
+            - ARGV: prefix; how many jobs at most; the queues.
+            - Returns: `{trouble, moved, more}`: the first error in keys that cannot be used, or ''; how many jobs were
+              moved; 1 if there may be more to move, else 0.
+
+            When the dependencies of a job are met, RQ moves it to `rq:ready:<queue>`, and then into its queue. If the
+            worker dies between the two steps, RQ's maintenance does the second one, and so does this script.
+
+            Scheduled jobs are left to Python's scheduler while it has the queue's lock. It reads them and enqueues them
+            in two steps, so a job that this script moved in between would run twice.
+
+            Atomic, so two workers never enqueue a job twice. A job that is gone, is canceled or waits elsewhere only
+            loses its entry. If a queue's key has the wrong type, its jobs stay scheduled until it can take jobs again.
+            """,
         [Lua.prelude, Lua.lenient, Lua.push, Lua.takeTurn] + """
             forgive()
             local moved, left = 0, tonumber($arg.most)
@@ -59,18 +60,19 @@ extension JobScripts {
 
     enum Sweep: String, ScriptParameter { case uniqueKeys, groups, members }
 
-    /// Removes what expired or deleted records have left behind: unique keys, members of groups, and empty groups.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; how many unique keys to look at; how many groups, and how many members of each.
-    /// - Returns: `{trouble, again}`: the first error in keys that cannot be used, or ''. `again` is 1 if at least a
-    ///   quarter of the unique keys, or of the groups, needed cleaning, else 0.
-    ///
-    /// Atomic, so it removes only what it has just checked. Each call looks at a random sample, so its cost does not
-    /// depend on the amount of data. The caller repeats it while `again` is 1, as Redis does to expire its keys.
-    /// Nothing depends on the leftovers being removed.
     static let sweep = RedisScript(
         name: "sweep", minimumVersion: minimumVersion, feature: feature, names: Lua.names(with: Sweep.self),
+        contract: """
+            Removes what expired or deleted records have left behind: unique keys, members of groups, and empty groups.
+
+            - ARGV: prefix; how many unique keys to look at; how many groups, and how many members of each.
+            - Returns: `{trouble, again}`: the first error in keys that cannot be used, or ''. `again` is 1 if at least
+              a quarter of the unique keys, or of the groups, needed cleaning, else 0.
+
+            Atomic, so it removes only what it has just checked. Each call looks at a random sample, so its cost does
+            not depend on the amount of data. The caller repeats it while `again` is 1, as Redis does to expire its
+            keys. Nothing depends on the leftovers being removed.
+            """,
         [Lua.prelude, Lua.lenient] + """
             forgive()
             local again = 0

@@ -3,16 +3,17 @@ import HoldfastRedis
 extension JobScripts {
     enum Empty: String, ScriptParameter { case queue, most }
 
-    /// Deletes a batch of the jobs that wait in a queue.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; queue; how many at most.
-    /// - Returns: `{entries, deleted}`: how many entries were removed from the list, and how many records were deleted.
-    ///   The record stays if the job runs or has ended, which happens when a job has two entries.
-    ///
-    /// Atomic, so a job is either taken by a worker or deleted, never both.
     static let empty = RedisScript(
         name: "empty", names: Lua.names(with: Empty.self),
+        contract: """
+            Deletes a batch of the jobs that wait in a queue.
+
+            - ARGV: prefix; queue; how many at most.
+            - Returns: `{entries, deleted}`: how many entries were removed from the list, and how many records were
+              deleted. The record stays if the job runs or has ended, which happens when a job has two entries.
+
+            Atomic, so a job is either taken by a worker or deleted, never both.
+            """,
         [Lua.prelude, Lua.lenient, Lua.strayed, Lua.waits, Lua.disown] + """
             local entries, deleted = 0, 0
             while entries < tonumber($arg.most) do
@@ -34,17 +35,18 @@ extension JobScripts {
             return { entries, deleted }
             """)
 
-    /// Reads how many jobs of a queue are in each state, and how long the next one has waited.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the queues.
-    /// - Returns: `{time, suspended, queue, queue, …}`: the server's time (Unix seconds), 1 under `rq suspend`, and
-    ///   each queue as `{queued, started, finished, failed, deferred, scheduled, canceled, paused, since}`. `since` is
-    ///   the `enqueued_at` of its first job, '' if unknown.
-    ///
-    /// Reads only. Atomic, so the numbers of a queue are consistent.
     static let measure = RedisScript(
         name: "measure", names: Lua.names,
+        contract: """
+            Reads how many jobs of a queue are in each state, and how long the next one has waited.
+
+            - ARGV: prefix; the queues.
+            - Returns: `{time, suspended, queue, queue, …}`: the server's time (Unix seconds), 1 under `rq suspend`, and
+              each queue as `{queued, started, finished, failed, deferred, scheduled, canceled, paused, since}`. `since`
+              is the `enqueued_at` of its first job, '' if unknown.
+
+            Reads only. Atomic, so the numbers of a queue are consistent.
+            """,
         [Lua.prelude] + """
             local out = { STAMP, redis.call('EXISTS', $key.suspended) }
             for at = $#arg.rest, #ARGV do

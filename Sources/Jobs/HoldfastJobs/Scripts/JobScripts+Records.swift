@@ -3,19 +3,20 @@ import HoldfastRedis
 extension JobScripts {
     enum NewestResult: String, ScriptParameter { case job }
 
-    /// Reads a job's newest result together with its state, and what keeps the job from running.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; job.
-    /// - Returns: `{known, status, entries, obstacle, created_at, repeats_left}`: 1 if the job exists, else 0; its
-    ///   status or ''; the newest entry of its result stream, or none. `obstacle` is `{id, status}` if the job waits
-    ///   for one that has ended without success, directly or through others, else `{}`. It looks at 1000 dependencies
-    ///   at most.
-    ///
-    /// Reads only. Atomic, so the result and the state belong together: a failure from before a requeue must not be
-    /// read with the state after it.
     static let newestResult = RedisScript(
         name: "newestResult", names: Lua.names(with: NewestResult.self),
+        contract: """
+            Reads a job's newest result together with its state, and what keeps the job from running.
+
+            - ARGV: prefix; job.
+            - Returns: `{known, status, entries, obstacle, created_at, repeats_left}`: 1 if the job exists, else 0; its
+              status or ''; the newest entry of its result stream, or none. `obstacle` is `{id, status}` if the job
+              waits for one that has ended without success, directly or through others, else `{}`. It looks at 1000
+              dependencies at most.
+
+            Reads only. Atomic, so the result and the state belong together: a failure from before a requeue must not be
+            read with the state after it.
+            """,
         [Lua.prelude, Lua.lenient, Lua.strayed, Lua.actual] + """
             local job = $arg.job
             local hash, status = $key.job(job), actual(job)
@@ -46,15 +47,16 @@ extension JobScripts {
               redis.call('HGET', hash, $field.repeatsLeft) or '' }
             """)
 
-    /// Reads the statuses of jobs; see ``Lua/actual``.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the jobs.
-    /// - Returns: for each job its status, or ''.
-    ///
-    /// Atomic. It changes nothing, so it works while the store refuses writes.
     static let statuses = RedisScript(
         name: "statuses", names: Lua.names,
+        contract: """
+            Reads the statuses of jobs; see `Lua/actual`.
+
+            - ARGV: prefix; the jobs.
+            - Returns: for each job its status, or ''.
+
+            Atomic. It changes nothing, so it works while the store refuses writes.
+            """,
         [Lua.prelude, Lua.lenient, Lua.strayed, Lua.actual] + """
             call = lenient
             local out = {}
@@ -62,17 +64,18 @@ extension JobScripts {
             return out
             """)
 
-    /// Saves the `meta` of running executions in their jobs' records, where RQ's readers look for it.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; then for each execution its queue, job, execution id and `meta` (JSON).
-    /// - Returns: for each execution 1 (saved) or 0 (it is no longer registered; nothing was written).
-    ///
-    /// Atomic, and conditional on `rq:wip` like ``renew``. So an execution that has lost its lease neither overwrites
-    /// the `meta` of the next one, nor creates a record that holds nothing else.
     static let saveMeta = RedisScript(
         name: "saveMeta",
         names: Lua.names + .list("entry", of: "ARGV", from: 0, ["queue", "job", "execution", "meta"]),
+        contract: """
+            Saves the `meta` of running executions in their jobs' records, where RQ's readers look for it.
+
+            - ARGV: prefix; then for each execution its queue, job, execution id and `meta` (JSON).
+            - Returns: for each execution 1 (saved) or 0 (it is no longer registered; nothing was written).
+
+            Atomic, and conditional on `rq:wip` like `renew`. So an execution that has lost its lease neither overwrites
+            the `meta` of the next one, nor creates a record that holds nothing else.
+            """,
         """
         local P, out = $prefix, {}
         for at = $#arg.rest, #ARGV, $#entry do

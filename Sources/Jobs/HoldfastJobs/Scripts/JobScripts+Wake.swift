@@ -3,19 +3,20 @@ import HoldfastRedis
 extension JobScripts {
     enum Wake: String, ScriptParameter { case entry }
 
-    /// Enqueues some of the dependents that another script has put aside, because they were too many for one call.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the entry in `rq:hf:wakes`, or '' for all, the oldest first.
-    /// - Returns: `{trouble, more, enqueued, waiting}`: the first error in one dependent's keys, or ''; 1 if there is
-    ///   more to do, else 0; then for the given entry how many dependents were enqueued so far, and how many still wait
-    ///   for other jobs.
-    ///
-    /// Atomic: a dependent leaves the entry and enters its queue together, so a crash loses none, and any number of
-    /// workers can call this at the same time. Dependents that still wait return to the job's own list, where a later
-    /// success of the job finds them.
     static let wake = RedisScript(
         name: "wake", names: Lua.names(with: Wake.self),
+        contract: """
+            Enqueues some of the dependents that another script has put aside, because they were too many for one call.
+
+            - ARGV: prefix; the entry in `rq:hf:wakes`, or '' for all, the oldest first.
+            - Returns: `{trouble, more, enqueued, waiting}`: the first error in one dependent's keys, or ''; 1 if there
+              is more to do, else 0; then for the given entry how many dependents were enqueued so far, and how many
+              still wait for other jobs.
+
+            Atomic: a dependent leaves the entry and enters its queue together, so a crash loses none, and any number of
+            workers can call this at the same time. Dependents that still wait return to the job's own list, where a
+            later success of the job finds them.
+            """,
         [Lua.prelude, Lua.lenient, Lua.push, Lua.wake] + """
             forgive()
             local function work(entry)

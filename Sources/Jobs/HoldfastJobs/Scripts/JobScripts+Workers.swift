@@ -3,19 +3,20 @@ import HoldfastRedis
 extension JobScripts {
     enum Register: String, ScriptParameter { case worker, instance, staysListed, keepsName, queueCount }
 
-    /// Registers a worker, so that RQ's tools list it.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; worker; the id of this worker object; how many seconds without a heartbeat the worker stays on
-    ///   the lists; how many seconds without a heartbeat it keeps its name; how many queues; the queues; then fields of
-    ///   the worker's hash (field, value, …).
-    /// - Returns: 0, or for how many more milliseconds another worker has this name; then nothing is written.
-    ///
-    /// Atomic, so two workers cannot get the same name. A worker of RQ keeps its name until its record expires. The
-    /// same worker object may register again. It does so when its record is gone, because the worker was frozen or the
-    /// server has lost its data.
     static let register = RedisScript(
         name: "register", names: Lua.names(with: Register.self),
+        contract: """
+            Registers a worker, so that RQ's tools list it.
+
+            - ARGV: prefix; worker; the id of this worker object; how many seconds without a heartbeat the worker stays
+              on the lists; how many seconds without a heartbeat it keeps its name; how many queues; the queues; then
+              fields of the worker's hash (field, value, …).
+            - Returns: 0, or for how many more milliseconds another worker has this name; then nothing is written.
+
+            Atomic, so two workers cannot get the same name. A worker of RQ keeps its name until its record expires. The
+            same worker object may register again. It does so when its record is gone, because the worker was frozen or
+            the server has lost its data.
+            """,
         [Lua.prelude] + """
             local worker, instance, stays, queues = $arg.worker, $arg.instance, tonumber($arg.staysListed), $
               tonumber($arg.queueCount)
@@ -37,17 +38,18 @@ extension JobScripts {
 
     enum Heartbeat: String, ScriptParameter { case worker, instance, staysListed, keepsName, state }
 
-    /// Records a sign of life of a worker.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; worker; its object's id; how many seconds without another heartbeat it stays on the lists; how
-    ///   many seconds it keeps its name; its state.
-    /// - Returns: 1, or 0 if the record is gone or belongs to another worker. Then the worker must register again.
-    ///
-    /// Atomic, so a heartbeat never creates a record that holds nothing else. It must create no key, because
-    /// workers send it as ``RedisCommand/splitTolerant``.
     static let heartbeat = RedisScript(
         name: "heartbeat", names: Lua.names(with: Heartbeat.self),
+        contract: """
+            Records a sign of life of a worker.
+
+            - ARGV: prefix; worker; its object's id; how many seconds without another heartbeat it stays on the lists;
+              how many seconds it keeps its name; its state.
+            - Returns: 1, or 0 if the record is gone or belongs to another worker. Then the worker must register again.
+
+            Atomic, so a heartbeat never creates a record that holds nothing else. It must create no key, because
+            workers send it as `RedisCommand/splitTolerant`.
+            """,
         [Lua.prelude] + """
             local key = $key.worker($arg.worker)
             if field(key, $workerField.instance) ~= $arg.instance then return 0 end
@@ -60,15 +62,16 @@ extension JobScripts {
 
     enum Deregister: String, ScriptParameter { case worker, instance }
 
-    /// Removes a worker from the lists. Its hash stays for a minute, marked as dead, as in RQ.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; worker; its object's id; the queues.
-    /// - Returns: 1, or 0 if the record belongs to another worker.
-    ///
-    /// Atomic, so it never removes a later worker of the same name.
     static let deregister = RedisScript(
         name: "deregister", names: Lua.names(with: Deregister.self),
+        contract: """
+            Removes a worker from the lists. Its hash stays for a minute, marked as dead, as in RQ.
+
+            - ARGV: prefix; worker; its object's id; the queues.
+            - Returns: 1, or 0 if the record belongs to another worker.
+
+            Atomic, so it never removes a later worker of the same name.
+            """,
         [Lua.prelude] + """
             local key = $key.worker($arg.worker)
             if field(key, $workerField.instance) ~= $arg.instance then return 0 end
@@ -82,22 +85,23 @@ extension JobScripts {
 
     enum Forget: String, ScriptParameter { case worker, evenIfAlive, most }
 
-    /// Removes a dead worker from all lists, and returns its jobs to the front of their queues.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; worker; 1 to do so even if the worker seems to live, else 0; how many executions to return at
-    ///   most.
-    /// - Returns: `{'forgotten', returned}`, or `{'more', returned}` if it has more executions: then call it again.
-    ///   `{'alive', left}` if the worker still has its name, for `left` more milliseconds, or `{'missing'}` if nothing
-    ///   is known of it; then nothing was written.
-    ///
-    /// A worker seems to live as long as it keeps its name; see ``register``. A worker of RQ keeps it until its record
-    /// expires.
-    ///
-    /// Atomic, and only for executions that are registered. If the worker lives after all, its outcomes are refused.
-    /// This counts neither as a retry nor as a crash.
     static let forget = RedisScript(
         name: "forget", names: Lua.names(with: Forget.self),
+        contract: """
+            Removes a dead worker from all lists, and returns its jobs to the front of their queues.
+
+            - ARGV: prefix; worker; 1 to do so even if the worker seems to live, else 0; how many executions to return
+              at most.
+            - Returns: `{'forgotten', returned}`, or `{'more', returned}` if it has more executions: then call it again.
+              `{'alive', left}` if the worker still has its name, for `left` more milliseconds, or `{'missing'}` if
+              nothing is known of it; then nothing was written.
+
+            A worker seems to live as long as it keeps its name; see `register`. A worker of RQ keeps it until its
+            record expires.
+
+            Atomic, and only for executions that are registered. If the worker lives after all, its outcomes are
+            refused. This counts neither as a retry nor as a crash.
+            """,
         [Lua.prelude, Lua.lenient, Lua.release, Lua.push, Lua.leave, Lua.failing] + """
             local worker, force = $arg.worker, $arg.evenIfAlive == '1'
             local key = $key.worker(worker)

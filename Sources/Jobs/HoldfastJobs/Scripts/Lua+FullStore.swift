@@ -16,19 +16,4 @@ extension Lua {
           call('DEL', $key.nothing)
         end
         """)
-
-    /// A part of ``JobScripts/take``. If a queue begins with an urgent job, the take gets that job and no other.
-    static let takeUrgent: LuaFragment = LuaFragment(
-        needs: "P call closed field records some want", names: names(with: JobScripts.Take.self),
-        """
-        for at = $#arg.rest, some and call('EXISTS', $key.full) == 1 and #ARGV or 0 do
-          local first = not closed[ARGV[at]] and call('LINDEX', $key.queue(ARGV[at]), 0)
-          if first and field(records .. first, $field.urgent) ~= '' then
-            call('DEL', $key.nothing)
-            for other = $#arg.rest, #ARGV do closed[ARGV[other]] = other ~= at end
-            want = math.min(want, 1)
-            break
-          end
-        end
-        """)
 }

@@ -7,14 +7,16 @@ extension LockScripts {
 
     enum Prepare: String, ScriptParameter { case run, cluster, nodes, index, maximumTTL }
 
-    /// The first phase of initialising a blank cluster: writes the descriptor, without the right to vote.
-    ///
-    /// KEYS: node.
-    /// ARGV: run id, cluster id, number of nodes, index, maximum TTL in ms.
-    /// Returns: 1 written, or written before by this cluster's init in this incarnation; 0 the node has a record.
-    /// Atomic: two initialisers cannot both find the node blank.
     static let prepare = RedisScript(
         name: "prepare", names: names(with: Prepare.self) + keysOfNode,
+        contract: """
+            The first phase of initialising a blank cluster: writes the descriptor, without the right to vote.
+
+            KEYS: node.
+            ARGV: run id, cluster id, number of nodes, index, maximum TTL in ms.
+            Returns: 1 written, or written before by this cluster's init in this incarnation; 0 the node has a record.
+            Atomic: two initialisers cannot both find the node blank.
+            """,
         """
         local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.vote, $
           $nodeField.prepared, $nodeField.index))
@@ -30,16 +32,18 @@ extension LockScripts {
         return 1
         """)
 
-    /// Notes on a blank node when it was first seen to be blank. Its uptime alone does not tell for how long it has
-    /// forgotten nothing, because FLUSHALL deletes everything without a restart. If the node forgets again, the note is
-    /// gone, too.
-    ///
-    /// KEYS: node.
-    /// ARGV: none.
-    /// Returns: 1 noted, or noted before in this incarnation; 0 the node is not blank.
-    /// Atomic: incarnation and uptime are those of the server that keeps the note.
     static let notice = RedisScript(
         name: "notice", names: names + keysOfNode,
+        contract: """
+            Notes on a blank node when it was first seen to be blank. Its uptime alone does not tell for how long it has
+            forgotten nothing, because FLUSHALL deletes everything without a restart. If the node forgets again, the
+            note is gone, too.
+
+            KEYS: node.
+            ARGV: none.
+            Returns: 1 noted, or noted before in this incarnation; 0 the node is not blank.
+            Atomic: incarnation and uptime are those of the server that keeps the note.
+            """,
         """
         local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.blankRun))
         if $node.cluster then return 0 end
@@ -53,15 +57,17 @@ extension LockScripts {
 
     enum Distrust: String, ScriptParameter { case run }
 
-    /// Takes the vote from an incarnation that has evicted keys. It may have forgotten leases and counters, and is
-    /// admitted again like a node that forgot. If its memory was never full, nothing changes.
-    ///
-    /// KEYS: node.
-    /// ARGV: run id.
-    /// Returns: 1 it no longer votes; 0 it has evicted nothing, is another incarnation, or did not vote.
-    /// Atomic: no client can admit it between the check and the note.
     static let distrust = RedisScript(
         name: "distrust", names: names(with: Distrust.self) + keysOfNode,
+        contract: """
+            Takes the vote from an incarnation that has evicted keys. It may have forgotten leases and counters, and is
+            admitted again like a node that forgot. If its memory was never full, nothing changes.
+
+            KEYS: node.
+            ARGV: run id.
+            Returns: 1 it no longer votes; 0 it has evicted nothing, is another incarnation, or did not vote.
+            Atomic: no client can admit it between the check and the note.
+            """,
         """
         local vote = redis.call('HGET', $key.node, $nodeField.vote)
         if not vote or $vote.voter ~= $arg.run then return 0 end
@@ -77,20 +83,22 @@ extension LockScripts {
         case expectedMembers, members
     }
 
-    /// Lets an incarnation vote. It will never issue a token at or below the floor.
-    ///
-    /// KEYS: node.
-    /// ARGV: run id, cluster id, number of nodes, index, maximum TTL in ms, floor, 1 if every write is synced else 0,
-    /// the uptime in s at which the node was noticed to have forgotten or '' if it was not, the server's own name or
-    /// '', the run id of the former incarnation if the data are known to be complete or else '', the membership that
-    /// the client has read, and that membership with what the other nodes know.
-    /// Returns: 1 admitted; 0 the record belongs to another cluster, another size or another index, or the server has
-    /// been restarted, flushed or given another membership since it was judged.
-    /// Atomic: floor and admission appear together. The floor never sinks, so two admissions at once do no harm. The
-    /// verdict about one incarnation never admits another one. The vote is written as the first field, because the
-    /// other scripts find it faster there. Fields that only a blank or a prepared node needs are removed.
     static let admit = RedisScript(
         name: "admit", needsRunID: true, names: names(with: Admit.self) + keysOfNode,
+        contract: """
+            Lets an incarnation vote. It will never issue a token at or below the floor.
+
+            KEYS: node.
+            ARGV: run id, cluster id, number of nodes, index, maximum TTL in ms, floor, 1 if every write is synced else
+            0, the uptime in s at which the node was noticed to have forgotten or '' if it was not, the server's own
+            name or '', the run id of the former incarnation if the data are known to be complete or else '', the
+            membership that the client has read, and that membership with what the other nodes know.
+            Returns: 1 admitted; 0 the record belongs to another cluster, another size or another index, or the server
+            has been restarted, flushed or given another membership since it was judged.
+            Atomic: floor and admission appear together. The floor never sinks, so two admissions at once do no harm.
+            The verdict about one incarnation never admits another one. The vote is written as the first field, because
+            the other scripts find it faster there. Fields that only a blank or a prepared node needs are removed.
+            """,
         """
         local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.nodes, $
           $nodeField.index, $nodeField.vote, $nodeField.blankSince))

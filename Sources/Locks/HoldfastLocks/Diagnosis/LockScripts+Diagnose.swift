@@ -3,14 +3,16 @@ import HoldfastRedis
 extension LockScripts {
     enum Permissions: String, ScriptParameter { case channel }
 
-    /// Finds the commands of the lock scripts that this user may not call.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: a channel.
-    /// Returns: the names of the forbidden commands, '?' where the server (before 7.0) cannot tell.
-    /// Atomic: it changes nothing.
     static let permissions = RedisScript(
         name: "permissions", names: names(with: Permissions.self) + keysOfLock,
+        contract: """
+            Finds the commands of the lock scripts that this user may not call.
+
+            KEYS: L, C, node.
+            ARGV: a channel.
+            Returns: the names of the forbidden commands, '?' where the server (before 7.0) cannot tell.
+            Atomic: it changes nothing.
+            """,
         """
         if not redis.acl_check_cmd then return {'?'} end
         local denied = {}
@@ -32,25 +34,31 @@ extension LockScripts {
         return denied
         """)
 
-    /// Fails as the lock scripts would on a node that refuses writes.
-    ///
-    /// KEYS: one that does not exist.
-    /// ARGV: none.
-    /// Returns: nil.
-    /// Atomic: it changes nothing, because of XX.
-    static let trialWrite = RedisScript(name: "trialWrite", "return redis.call('SET', KEYS[1], 'v', 'XX', 'PX', 1)")
+    static let trialWrite = RedisScript(
+        name: "trialWrite",
+        contract: """
+            Fails as the lock scripts would on a node that refuses writes.
+
+            KEYS: one that does not exist.
+            ARGV: none.
+            Returns: nil.
+            Atomic: it changes nothing, because of XX.
+            """,
+        "return redis.call('SET', KEYS[1], 'v', 'XX', 'PX', 1)")
 
     enum Census: String, ScriptParameter { case cursor, pattern, count, ownerPrefix, counterPrefix }
 
-    /// Counts the keys with the cluster's prefix, one step at a time, and finds keys that Holdfast has not written.
-    ///
-    /// KEYS: none; those that SCAN finds.
-    /// ARGV: cursor, pattern, how many keys to look through, the beginnings of L's and of C's keys.
-    /// Returns: {next cursor, locks, counters, {for each key of a wrong type, or with a wrong TTL: the key, then what
-    /// is wrong with it}}.
-    /// Atomic: it changes nothing, not even the time of a key's last use, because it reads no values.
     static let census = RedisScript(
         name: "census", names: names(with: Census.self) + scanStep,
+        contract: """
+            Counts the keys with the cluster's prefix, one step at a time, and finds keys that Holdfast has not written.
+
+            KEYS: none; those that SCAN finds.
+            ARGV: cursor, pattern, how many keys to look through, the beginnings of L's and of C's keys.
+            Returns: {next cursor, locks, counters, {for each key of a wrong type, or with a wrong TTL: the key, then
+            what is wrong with it}}.
+            Atomic: it changes nothing, not even the time of a key's last use, because it reads no values.
+            """,
         """
         local step = redis.call('SCAN', $arg.cursor, 'MATCH', $arg.pattern, 'COUNT', $arg.count)
         local locks, counters, odd = 0, 0, {}

@@ -5,14 +5,16 @@ import HoldfastRedis
 extension LockScripts {
     enum Withdraw: String, ScriptParameter { case owner, channel, ticket }
 
-    /// Takes a standing request back, and frees the lock if the node has granted the request.
-    ///
-    /// KEYS: L.
-    /// ARGV: owner value, channel, ticket.
-    /// Returns: how many locks were freed.
-    /// Atomic: afterwards the node neither holds the lock for this owner nor grants it.
     static let withdraw: RedisScript = RedisScript(
         name: "withdraw", names: names(with: Withdraw.self) + keysOfLock,
+        contract: """
+            Takes a standing request back, and frees the lock if the node has granted the request.
+
+            KEYS: L.
+            ARGV: owner value, channel, ticket.
+            Returns: how many locks were freed.
+            Atomic: afterwards the node neither holds the lock for this owner nor grants it.
+            """,
         """
         local lock = $key.lock
         redis.set_repl(redis.REPL_NONE)

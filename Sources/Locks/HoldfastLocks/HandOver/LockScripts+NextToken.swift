@@ -11,14 +11,16 @@ import HoldfastRedis
 extension LockScripts {
     static let nextToken: [RedisScript] = [reserve, releaseReserved]
 
-    /// Gives a provisional lease its whole TTL, and raises the counter to the next holder's token.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: owner value, token, TTL in ms, run id.
-    /// Returns: as ``keep``.
-    /// Atomic: nobody else can have got the reserved token from this node.
     static let reserve: RedisScript = RedisScript(
         name: "reserve", names: names(with: Extend.self) + keysOfLock,
+        contract: """
+            Gives a provisional lease its whole TTL, and raises the counter to the next holder's token.
+
+            KEYS: L, C, node.
+            ARGV: owner value, token, TTL in ms, run id.
+            Returns: as `keep`.
+            Atomic: nobody else can have got the reserved token from this node.
+            """,
         """
         \(checkVote)
         if redis.pcall('GET', $key.lock) ~= $arg.owner then return {$reply.refused, 0} end
@@ -37,16 +39,18 @@ extension LockScripts {
 
     enum ReleaseReserved: String, ScriptParameter { case owner, channel, longest }
 
-    /// Like ``release``, for one lock whose holder may have reserved the next token. A standing request gets that
-    /// token. A node that has restarted since may have handed the lock over already, so it keeps the lock until every
-    /// provisional lease has ended.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: owner value, channel, the longest provisional lease in ms that is granted without a sync, run id.
-    /// Returns: how many locks the owner had.
-    /// Atomic: the reserved token is handed out once.
     static let releaseReserved: RedisScript = RedisScript(
         name: "release.reserved", names: names(with: ReleaseReserved.self) + keysOfLock,
+        contract: """
+            Like `release`, for one lock whose holder may have reserved the next token. A standing request gets that
+            token. A node that has restarted since may have handed the lock over already, so it keeps the lock until
+            every provisional lease has ended.
+
+            KEYS: L, C, node.
+            ARGV: owner value, channel, the longest provisional lease in ms that is granted without a sync, run id.
+            Returns: how many locks the owner had.
+            Atomic: the reserved token is handed out once.
+            """,
         """
         local lock, longest = $key.lock, $arg.longest + 0
         if redis.pcall('GET', lock) ~= $arg.owner then return 0 end

@@ -1,14 +1,17 @@
 import HoldfastRedis
 
 extension LockScripts {
-    /// Reads locks without changing them.
-    ///
-    /// KEYS: L and C of each lock, in turn.
-    /// ARGV: none.
-    /// Returns: for each hold {place in KEYS, owner value, ms left or -1, counter or '', 1 if it is a reader's else 0}.
-    /// Atomic: owners, times and counters belong to the same moment, so no counter is reported for the wrong owner.
     static let inspect = RedisScript(
         name: "inspect", names: names + .list("name", of: "KEYS", from: 0, ["lock", "counter"]),
+        contract: """
+            Reads locks without changing them.
+
+            KEYS: L and C of each lock, in turn.
+            ARGV: none.
+            Returns: for each hold {place in KEYS, owner value, ms left or -1, counter or '', 1 if it is a reader's else
+            0}.
+            Atomic: owners, times and counters belong to the same moment, so no counter is reported for the wrong owner.
+            """,
         """
         local found = {}
         \(now)
@@ -46,14 +49,16 @@ extension LockScripts {
 
     enum InspectLines: String, ScriptParameter { case mostTickets }
 
-    /// Reads lines without changing them.
-    ///
-    /// KEYS: L of each line.
-    /// ARGV: the largest number of tickets to read of each.
-    /// Returns: for each ticket that has not ended {place in KEYS, ticket, rank, ms since the rank was drawn}.
-    /// Atomic: nothing depends on it.
     static let inspectLines = RedisScript(
         name: "inspect.lines", names: names(with: InspectLines.self),
+        contract: """
+            Reads lines without changing them.
+
+            KEYS: L of each line.
+            ARGV: the largest number of tickets to read of each.
+            Returns: for each ticket that has not ended {place in KEYS, ticket, rank, ms since the rank was drawn}.
+            Atomic: nothing depends on it.
+            """,
         """
         local found = {}
         \(now)

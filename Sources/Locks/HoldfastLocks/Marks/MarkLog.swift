@@ -15,15 +15,17 @@ package struct MarkLog: Sendable {
 
     private enum Append: String, ScriptParameter { case lifetime, read, last }
 
-    /// Appends marks, and reads those that the caller has not seen.
-    ///
-    /// KEYS: the list.
-    /// ARGV: its lifetime in ms; how many entries the caller has read; the last of these; the new marks.
-    /// Returns: {the number of entries that are left out, {the other entries, the new ones included}}. None are left
-    /// out if the list is no longer the one that the caller has read.
-    /// Atomic: of two callers, the later one reads the marks of the earlier one.
     static let script: RedisScript = RedisScript(
         name: "mark", names: Append.names(from: 1) + .list("key", of: "KEYS", ["marks"]),
+        contract: """
+            Appends marks, and reads those that the caller has not seen.
+
+            KEYS: the list.
+            ARGV: its lifetime in ms; how many entries the caller has read; the last of these; the new marks.
+            Returns: {the number of entries that are left out, {the other entries, the new ones included}}. None are
+            left out if the list is no longer the one that the caller has read.
+            Atomic: of two callers, the later one reads the marks of the earlier one.
+            """,
         """
         local from = tonumber($arg.read)
         if from > 0 and redis.call('LINDEX', $key.marks, from - 1) ~= $arg.last then from = 0 end

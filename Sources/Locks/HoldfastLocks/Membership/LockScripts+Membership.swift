@@ -10,15 +10,17 @@ extension LockScripts {
 
     enum ClaimPlace: String, ScriptParameter { case run, expected, members, isSuperseded }
 
-    /// Gives a server a new identity. If it has voted until now, it no longer does, and counts as one that forgot.
-    ///
-    /// KEYS: node.
-    /// ARGV: run id, the membership that the client has read, the membership with the new identity, 1 if another
-    /// server has had the place since: its own data are then incomplete, whatever it has synced.
-    /// Returns: 1 claimed; 0 the server was restarted, retired or changed since it was read.
-    /// Atomic: of two clients that have read the same, only one chooses the identity.
     static let claimPlace: RedisScript = RedisScript(
         name: "members.claim", needsRunID: true, names: names(with: ClaimPlace.self) + keysOfNode,
+        contract: """
+            Gives a server a new identity. If it has voted until now, it no longer does, and counts as one that forgot.
+
+            KEYS: node.
+            ARGV: run id, the membership that the client has read, the membership with the new identity, 1 if another
+            server has had the place since: its own data are then incomplete, whatever it has synced.
+            Returns: 1 claimed; 0 the server was restarted, retired or changed since it was read.
+            Atomic: of two clients that have read the same, only one chooses the identity.
+            """,
         """
         \(checkUnchanged)
         local vote = redis.call('HGET', $key.node, $nodeField.vote)
@@ -33,14 +35,16 @@ extension LockScripts {
         return 1
         """)
 
-    /// Records the identity of another place's server.
-    ///
-    /// KEYS: node.
-    /// ARGV: run id, the membership that the client has read, the membership with that identity.
-    /// Returns: 1 recorded; 0 the node was restarted, retired or changed since it was read.
-    /// Atomic: afterwards the node grants and renews nothing for a view with an earlier server of that place.
     static let recordMember: RedisScript = RedisScript(
         name: "members.record", needsRunID: true, names: changeNames,
+        contract: """
+            Records the identity of another place's server.
+
+            KEYS: node.
+            ARGV: run id, the membership that the client has read, the membership with that identity.
+            Returns: 1 recorded; 0 the node was restarted, retired or changed since it was read.
+            Atomic: afterwards the node grants and renews nothing for a view with an earlier server of that place.
+            """,
         """
         \(checkUnchanged)
         redis.call('SET', $key.members, $arg.members)
@@ -49,14 +53,16 @@ extension LockScripts {
 
     enum BeginWait: String, ScriptParameter { case run, expected, waited }
 
-    /// Notes that a majority has recorded the server's identity, and begins its wait for the predecessor's leases.
-    ///
-    /// KEYS: node.
-    /// ARGV: run id, the membership that the client has read, the seconds of the wait that are over already.
-    /// Returns: 1 noted; 0 the server was restarted, retired or changed since it was read, or it was noted before.
-    /// Atomic: the uptime is that of the server with this identity. The beginning of a wait never becomes earlier.
     static let beginWait: RedisScript = RedisScript(
         name: "members.wait", needsRunID: true, names: names(with: BeginWait.self) + keysOfNode,
+        contract: """
+            Notes that a majority has recorded the server's identity, and begins its wait for the predecessor's leases.
+
+            KEYS: node.
+            ARGV: run id, the membership that the client has read, the seconds of the wait that are over already.
+            Returns: 1 noted; 0 the server was restarted, retired or changed since it was read, or it was noted before.
+            Atomic: the uptime is that of the server with this identity. The beginning of a wait never becomes earlier.
+            """,
         """
         \(checkUnchanged)
         local node = redis.call('HMGET', $key.node, $list(node: $nodeField.recorded, $nodeField.blankRun, $

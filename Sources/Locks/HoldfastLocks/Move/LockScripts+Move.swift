@@ -4,14 +4,16 @@ import HoldfastRedis
 extension LockScripts {
     enum Invite: String, ScriptParameter { case invitation }
 
-    /// Leaves an ``Invitation`` on a new node. It changes nothing else, so the node may be one of the old ones.
-    ///
-    /// KEYS: node.
-    /// ARGV: the invitation.
-    /// Returns: the server's run id.
-    /// Atomic: the invitations of two moves are both kept.
     static let invite: RedisScript = RedisScript(
         name: "invite", needsRunID: true, names: names(with: Invite.self) + keysOfNode,
+        contract: """
+            Leaves an `Invitation` on a new node. It changes nothing else, so the node may be one of the old ones.
+
+            KEYS: node.
+            ARGV: the invitation.
+            Returns: the server's run id.
+            Atomic: the invitations of two moves are both kept.
+            """,
         """
         local earlier = redis.call('HGET', $key.node, $nodeField.invitations) or ''
         redis.call('HSET', $key.node, $nodeField.invitations, earlier .. ' ' .. $arg.invitation)
@@ -20,18 +22,20 @@ extension LockScripts {
 
     enum Retire: String, ScriptParameter { case run, cluster, nodes, index, maximumTTL, advice }
 
-    /// Takes a node out of its cluster for good. Releases still work, and the high-water mark stays.
-    ///
-    /// Clients before 0.7.0 do not know the fields of a retirement. So the node also gets a cluster id that no other
-    /// node has. They refuse such a node, and print that id, which therefore holds the advice. A single node would be
-    /// its own majority, so it gets another size as well.
-    ///
-    /// KEYS: node.
-    /// ARGV: run id, the cluster's id, its size, the node's index, the maximum TTL in ms, what clients should do.
-    /// Returns: 1 retired, now or before; 0 it belongs to another cluster, or is another incarnation.
-    /// Atomic: the node grants and renews nothing afterwards, and no client admits it again.
     static let retire: RedisScript = RedisScript(
         name: "retire", needsRunID: true, names: names(with: Retire.self) + keysOfNode,
+        contract: """
+            Takes a node out of its cluster for good. Releases still work, and the high-water mark stays.
+
+            Clients before 0.7.0 do not know the fields of a retirement. So the node also gets a cluster id that no
+            other node has. They refuse such a node, and print that id, which therefore holds the advice. A single node
+            would be its own majority, so it gets another size as well.
+
+            KEYS: node.
+            ARGV: run id, the cluster's id, its size, the node's index, the maximum TTL in ms, what clients should do.
+            Returns: 1 retired, now or before; 0 it belongs to another cluster, or is another incarnation.
+            Atomic: the node grants and renews nothing afterwards, and no client admits it again.
+            """,
         """
         if string.match(redis.call('INFO', 'server'), 'run_id:(%x+)') ~= $arg.run then return 0 end
         local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.vote, $
@@ -49,14 +53,17 @@ extension LockScripts {
 
     enum NameSuccessor: String, ScriptParameter { case field, value, successor }
 
-    /// Records the ``Successor``, unless another one is recorded.
-    ///
-    /// KEYS: node, or a store's choice.
-    /// ARGV: a field of that hash, the value that it must have, the successor, the ids of those that it may replace.
-    /// Returns: 1 recorded; 0 the field has another value, or another successor is recorded.
-    /// Atomic: of two moves only one gets its successor recorded.
     static let nameSuccessor: RedisScript = RedisScript(
         name: "successor", names: names(with: NameSuccessor.self) + keysOfNode,
+        contract: """
+            Records the `Successor`, unless another one is recorded.
+
+            KEYS: node, or a store's choice.
+            ARGV: a field of that hash, the value that it must have, the successor, the ids of those that it may
+            replace.
+            Returns: 1 recorded; 0 the field has another value, or another successor is recorded.
+            Atomic: of two moves only one gets its successor recorded.
+            """,
         """
         if redis.call('HGET', $key.node, $arg.field) ~= $arg.value then return 0 end
         local earlier = redis.call('HGET', $key.node, $nodeField.successor)
@@ -67,16 +74,18 @@ extension LockScripts {
         return 1
         """)
 
-    /// Makes an invited node that is retired, or has never voted, a voter of the new cluster. It never votes there
-    /// below the floor, as it would between the two phases of an initialisation. A retired node without an invitation
-    /// becomes blank, so that clients admit it like any other replacement.
-    ///
-    /// KEYS: node.
-    /// ARGV: those of ``admit``.
-    /// Returns: 1 it votes; 2 it has no invitation; 0 it belongs to a cluster, or is another incarnation.
-    /// Atomic: of two moves only one gets the node, and an invitation is used once.
     static let join: RedisScript = RedisScript(
         name: "join", needsRunID: true, names: names(with: Admit.self) + keysOfNode,
+        contract: """
+            Makes an invited node that is retired, or has never voted, a voter of the new cluster. It never votes there
+            below the floor, as it would between the two phases of an initialisation. A retired node without an
+            invitation becomes blank, so that clients admit it like any other replacement.
+
+            KEYS: node.
+            ARGV: those of `admit`.
+            Returns: 1 it votes; 2 it has no invitation; 0 it belongs to a cluster, or is another incarnation.
+            Atomic: of two moves only one gets the node, and an invitation is used once.
+            """,
         """
         if string.match(redis.call('INFO', 'server'), 'run_id:(%x+)') ~= $arg.run then return 0 end
         local node = redis.call('HMGET', $key.node, $list(node: $nodeField.vote, $nodeField.retired, $

@@ -10,14 +10,17 @@ extension LockScripts {
 
     enum Draw: String, ScriptParameter { case rankKey }
 
-    /// Proposes a rank for a new ticket: the node's time in µs, and above every ticket in these lines.
-    ///
-    /// KEYS: L of each line, node.
-    /// ARGV: the key under which the waiter's rank is kept or '', run id.
-    /// Returns: the rank; {2, rank} the waiter has a rank from an earlier wait; {-1, 0} this incarnation may not vote.
-    /// Atomic: it changes nothing.
     static let draw = RedisScript(
         name: "draw", names: names(with: Draw.self),
+        contract: """
+            Proposes a rank for a new ticket: the node's time in µs, and above every ticket in these lines.
+
+            KEYS: L of each line, node.
+            ARGV: the key under which the waiter's rank is kept or '', run id.
+            Returns: the rank; {2, rank} the waiter has a rank from an earlier wait; {-1, 0} this incarnation may not
+            vote.
+            Atomic: it changes nothing.
+            """,
         """
         \(checkVote)
         local kept = $arg.rankKey ~= '' and redis.call('GET', $arg.rankKey)
@@ -33,17 +36,19 @@ extension LockScripts {
 
     enum Queue: String, ScriptParameter { case ticket, rank, lifetime, rankKey, rankLifetime }
 
-    /// Stores or renews a ticket, drops tickets that have ended, and tells whether the node would grant the locks.
-    ///
-    /// KEYS: L of each line, node.
-    /// ARGV: ticket, rank, the ticket's lifetime in ms, the key under which to keep the rank or '', for how many ms;
-    /// for a ``StandingRequest`` its owner value, C and TTL in ms; run id.
-    /// Returns: 0 it would; {0, ms left or -1} a writer holds a lock; {-3, ms left} readers do; {-4, ms left} an
-    /// earlier ticket is in the way; {-5, ms left or -1} one of these, and the ticket keeps others from another of its
-    /// names that is free; {-1, 0} this incarnation may not vote.
-    /// Atomic: a release after the answer finds the ticket, and wakes its client.
     static let queue = RedisScript(
         name: "queue", names: names(with: Queue.self),
+        contract: """
+            Stores or renews a ticket, drops tickets that have ended, and tells whether the node would grant the locks.
+
+            KEYS: L of each line, node.
+            ARGV: ticket, rank, the ticket's lifetime in ms, the key under which to keep the rank or '', for how many
+            ms; for a `StandingRequest` its owner value, C and TTL in ms; run id.
+            Returns: 0 it would; {0, ms left or -1} a writer holds a lock; {-3, ms left} readers do; {-4, ms left} an
+            earlier ticket is in the way; {-5, ms left or -1} one of these, and the ticket keeps others from another of
+            its names that is free; {-1, 0} this incarnation may not vote.
+            Atomic: a release after the answer finds the ticket, and wakes its client.
+            """,
         """
         \(checkVote)
         \(now)
@@ -87,14 +92,16 @@ extension LockScripts {
 
     enum Leave: String, ScriptParameter { case ticket, wakesNext }
 
-    /// Takes a ticket out of its lines, with its standing request.
-    ///
-    /// KEYS: L of each line.
-    /// ARGV: ticket, 1 to wake the clients whose turn comes by this, else 0.
-    /// Returns: 0.
-    /// Atomic: the clients that are woken no longer find the ticket.
     static let leave = RedisScript(
         name: "leave", names: names(with: Leave.self),
+        contract: """
+            Takes a ticket out of its lines, with its standing request.
+
+            KEYS: L of each line.
+            ARGV: ticket, 1 to wake the clients whose turn comes by this, else 0.
+            Returns: 0.
+            Atomic: the clients that are woken no longer find the ticket.
+            """,
         """
         redis.set_repl(redis.REPL_NONE)
         redis.call('DEL', $key.standing($arg.ticket))

@@ -11,16 +11,18 @@ import HoldfastRedis
 extension LockScripts {
     static let shared = [grantShared, confirmShared, extendShared, verifyShared, releaseShared]
 
-    /// Lets a reader in if no writer holds the lock or waits before it.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: owner value, TTL in ms, ticket if the reader has one, run id.
-    /// Returns: the node's counter, now odd and at its floor at least; {0, ms left or -1} a writer holds it;
-    /// {-4, ms left} a writer waits; {-1, 0} this incarnation may not vote; {-2, maximum} the TTL exceeds the
-    /// cluster's maximum.
-    /// Atomic: no writer can be granted the lock between the check and the entry, and the counter fits to both.
     static let grantShared = RedisScript(
         name: "grant.shared", names: names(with: Grant.self) + keysOfLock,
+        contract: """
+            Lets a reader in if no writer holds the lock or waits before it.
+
+            KEYS: L, C, node.
+            ARGV: owner value, TTL in ms, ticket if the reader has one, run id.
+            Returns: the node's counter, now odd and at its floor at least; {0, ms left or -1} a writer holds it; {-4,
+            ms left} a writer waits; {-1, 0} this incarnation may not vote; {-2, maximum} the TTL exceeds the cluster's
+            maximum.
+            Atomic: no writer can be granted the lock between the check and the entry, and the counter fits to both.
+            """,
         """
         \(checkVote)
         if $arg.ttl + 0 > maximum then return {$reply.ttlTooLong, maximum} end
@@ -42,16 +44,18 @@ extension LockScripts {
         return token
         """)
 
-    /// Raises the counter to the token that a reader chose, if the reader still has its hold.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: owner value, token, run id.
-    /// Returns: the token, which the node stores, unless a later reader has raised the counter further; {0, 0} the
-    /// reader's hold has ended; {-1, 0} this incarnation may not vote.
-    /// Atomic: while the reader has its hold, no writer can be granted the lock. Without the check a writer could have
-    /// been granted it in between.
     static let confirmShared = RedisScript(
         name: "confirm.shared", names: names(with: Confirm.self) + keysOfLock,
+        contract: """
+            Raises the counter to the token that a reader chose, if the reader still has its hold.
+
+            KEYS: L, C, node.
+            ARGV: owner value, token, run id.
+            Returns: the token, which the node stores, unless a later reader has raised the counter further; {0, 0} the
+            reader's hold has ended; {-1, 0} this incarnation may not vote.
+            Atomic: while the reader has its hold, no writer can be granted the lock. Without the check a writer could
+            have been granted it in between.
+            """,
         """
         \(checkVote)
         \(now)
@@ -63,37 +67,40 @@ extension LockScripts {
         return token
         """)
 
-    /// Renews a reader's hold, or restores it at a node that lost it, if no writer got the lock there. A waiting writer
-    /// keeps only new readers out.
-    ///
-    /// While a reader has its hold, no writer gets the lock. So the hold is renewed whatever the counter says; later
-    /// readers may have raised the counter, if another node was ahead. The counter decides only if a writer may have
-    /// had the lock meanwhile. That is so when the reader's hold is gone, and when its own grant, arriving late, may
-    /// have restored it. A grant can be late only at a node whose answer the reader has not seen.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: owner value, token, TTL in ms, the indices of the nodes where the grant may have arrived late (each
-    /// between spaces; '' for none), run id.
-    /// Returns: 0 renewed; {2, 0} let in again: it counts from the next round on only; {0, ms left or -1} a
-    /// writer holds the lock, or was granted it in between; {-7, 0} it was revoked; {-1, 0} this incarnation may not
-    /// vote.
-    /// Atomic: no writer can be granted the lock between the check and the renewal.
     static let extendShared = RedisScript(
         name: "extend.shared", names: extendSharedNames,
+        contract: """
+            Renews a reader's hold, or restores it at a node that lost it, if no writer got the lock there. A waiting
+            writer keeps only new readers out.
+
+            While a reader has its hold, no writer gets the lock. So the hold is renewed whatever the counter says;
+            later readers may have raised the counter, if another node was ahead. The counter decides only if a writer
+            may have had the lock meanwhile. That is so when the reader's hold is gone, and when its own grant, arriving
+            late, may have restored it. A grant can be late only at a node whose answer the reader has not seen.
+
+            KEYS: L, C, node.
+            ARGV: owner value, token, TTL in ms, the indices of the nodes where the grant may have arrived late (each
+            between spaces; '' for none), run id.
+            Returns: 0 renewed; {2, 0} let in again: it counts from the next round on only; {0, ms left or -1} a writer
+            holds the lock, or was granted it in between; {-7, 0} it was revoked; {-1, 0} this incarnation may not vote.
+            Atomic: no writer can be granted the lock between the check and the renewal.
+            """,
         """
         \(checkVote)
         \(extendSharedStep)
         """)
 
-    /// Tells whether ``extendShared`` would renew a reader's hold. It changes nothing, so it may run beside the
-    /// reader's renewals and its release.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: those of ``extendShared``.
-    /// Returns: 0 it would; {0, 0} it would not; {-1, 0} this incarnation may not vote.
-    /// Atomic: the hold and the counter are of the same moment.
     static let verifyShared: RedisScript = RedisScript(
         name: "verify.shared", names: extendSharedNames,
+        contract: """
+            Tells whether `extendShared` would renew a reader's hold. It changes nothing, so it may run beside the
+            reader's renewals and its release.
+
+            KEYS: L, C, node.
+            ARGV: those of `extendShared`.
+            Returns: 0 it would; {0, 0} it would not; {-1, 0} this incarnation may not vote.
+            Atomic: the hold and the counter are of the same moment.
+            """,
         """
         \(checkVote)
         \(now)
@@ -139,14 +146,16 @@ extension LockScripts {
 
     enum ReleaseOne: String, ScriptParameter { case owner, channel }
 
-    /// Ends a reader's hold. If it was the last one, this is announced, and the first in line is woken.
-    ///
-    /// KEYS: L.
-    /// ARGV: owner value, channel.
-    /// Returns: how many were ended.
-    /// Atomic: no reader comes in between the removal and the check whether it was the last one.
     static let releaseShared = RedisScript(
         name: "release.shared", names: names(with: ReleaseOne.self) + keysOfLock,
+        contract: """
+            Ends a reader's hold. If it was the last one, this is announced, and the first in line is woken.
+
+            KEYS: L.
+            ARGV: owner value, channel.
+            Returns: how many were ended.
+            Atomic: no reader comes in between the removal and the check whether it was the last one.
+            """,
         """
         if redis.pcall('ZREM', $key.lock, $arg.owner) ~= 1 then return 0 end
         local place = 1

@@ -18,15 +18,17 @@ extension LockScripts {
             "releaseChannel": "ARGV[argument + $#release * @1]",
         ]) + ReleaseOne.names("release", from: 1)
 
-    /// Grants and releases of single locks, each of another one.
-    ///
-    /// KEYS: of each grant L and C; of each release L; node.
-    /// ARGV: the number of grants; of each what ``grant`` is given; of each release what ``release`` is given; run id,
-    /// or '' where there is no grant.
-    /// Returns: of each grant, then of each release, what the script of that name returns, or its error.
-    /// Atomic: as each of the two.
     package static let together = RedisScript(
         name: "together", names: togetherNames,
+        contract: """
+            Grants and releases of single locks, each of another one.
+
+            KEYS: of each grant L and C; of each release L; node.
+            ARGV: the number of grants; of each what `grant` is given; of each release what `release` is given; run id,
+            or '' where there is no grant.
+            Returns: of each grant, then of each release, what the script of that name returns, or its error.
+            Atomic: as each of the two.
+            """,
         """
         local redis, KEYS, ARGV = redis, KEYS, ARGV
         local grants, last, names = $arg.grants + 0, #KEYS, 1

@@ -34,18 +34,20 @@ package enum LockScripts {
 
     enum Grant: String, ScriptParameter { case owner, ttl, ticket }
 
-    /// Grants free locks to one owner, and raises their counters above the node's floor.
-    ///
-    /// KEYS: L of each name, C of each name, node.
-    /// ARGV: owner value, TTL in ms, ticket (0 for none), for a slot the L of its semaphore's line, run id of the
-    /// incarnation that the client is connected to.
-    /// Returns: the token; {0, ms left or -1} one is held by another; {-3, ms left} one is held by readers;
-    /// {-4, ms left} an earlier ticket is in the way; {-1, 0} this incarnation may not vote; {-2, maximum} the TTL
-    /// exceeds the cluster's maximum.
-    /// Atomic: no client sees a lock that is taken but has the old counter, or only some of the locks taken. The
-    /// high-water mark is never below a grant.
     package static let grant = RedisScript(
         name: "grant", names: grantNames,
+        contract: """
+            Grants free locks to one owner, and raises their counters above the node's floor.
+
+            KEYS: L of each name, C of each name, node.
+            ARGV: owner value, TTL in ms, ticket (0 for none), for a slot the L of its semaphore's line, run id of the
+            incarnation that the client is connected to.
+            Returns: the token; {0, ms left or -1} one is held by another; {-3, ms left} one is held by readers; {-4, ms
+            left} an earlier ticket is in the way; {-1, 0} this incarnation may not vote; {-2, maximum} the TTL exceeds
+            the cluster's maximum.
+            Atomic: no client sees a lock that is taken but has the old counter, or only some of the locks taken. The
+            high-water mark is never below a grant.
+            """,
         """
         \(checkVote)
         local key, argument, names = 0, 0, $nameCount
@@ -113,17 +115,19 @@ package enum LockScripts {
 
     enum Confirm: String, ScriptParameter { case owner, token }
 
-    /// Stores the token that the attempt chose, if the node still holds the locks for it. A holder that passes the lock
-    /// on uses the next token itself, so this ends its reservation for a hand-over.
-    ///
-    /// KEYS: L of each name, C of each name, node.
-    /// ARGV: owner value, token, run id.
-    /// Returns: the token, which the node stores; {0, 0} it no longer holds the locks for this owner, or has counted
-    /// further; {-1, 0} this incarnation may not vote.
-    /// Atomic: the check of the holder and the write are one step. Without the check a slow attempt could store its
-    /// token after the node granted the same number to another attempt.
     static let confirm = RedisScript(
         name: "confirm", names: names(with: Confirm.self),
+        contract: """
+            Stores the token that the attempt chose, if the node still holds the locks for it. A holder that passes the
+            lock on uses the next token itself, so this ends its reservation for a hand-over.
+
+            KEYS: L of each name, C of each name, node.
+            ARGV: owner value, token, run id.
+            Returns: the token, which the node stores; {0, 0} it no longer holds the locks for this owner, or has
+            counted further; {-1, 0} this incarnation may not vote.
+            Atomic: the check of the holder and the write are one step. Without the check a slow attempt could store its
+            token after the node granted the same number to another attempt.
+            """,
         """
         \(checkVote)
         local names = $nameCount
@@ -140,21 +144,24 @@ package enum LockScripts {
 
     enum Extend: String, ScriptParameter { case owner, token, ttl }
 
-    /// Renews a lease at a node that holds it. Restores it at a node that lost it, if no other owner got the lock
-    /// there.
-    ///
-    /// A node whose counter is above the token no longer counts, even if it holds the key. It may have granted the lock
-    /// to another owner, lost that key, and restored the lock for this owner; and the other owner's token may have been
-    /// issued since. The exception is a counter that the holder has raised itself; see ``reserve`` and ``raise``.
-    ///
-    /// KEYS: L of each name, C of each name, node.
-    /// ARGV: owner value, token, TTL in ms, run id.
-    /// Returns: 0 renewed; {2, 0} a key was gone and is set again: it counts from the next round on only; {0, ms left
-    /// or -1} another owner has a lock, or was granted it in between; {-7, 0} it was revoked; {-1, 0} this
-    /// incarnation may not vote.
-    /// Atomic: no lock can be granted between the check and the renewal.
     static let extend = RedisScript(
         name: "extend", names: names(with: Extend.self),
+        contract: """
+            Renews a lease at a node that holds it. Restores it at a node that lost it, if no other owner got the lock
+            there.
+
+            A node whose counter is above the token no longer counts, even if it holds the key. It may have granted the
+            lock to another owner, lost that key, and restored the lock for this owner; and the other owner's token may
+            have been issued since. The exception is a counter that the holder has raised itself; see `reserve` and
+            `raise`.
+
+            KEYS: L of each name, C of each name, node.
+            ARGV: owner value, token, TTL in ms, run id.
+            Returns: 0 renewed; {2, 0} a key was gone and is set again: it counts from the next round on only; {0, ms
+            left or -1} another owner has a lock, or was granted it in between; {-7, 0} it was revoked; {-1, 0} this
+            incarnation may not vote.
+            Atomic: no lock can be granted between the check and the renewal.
+            """,
         """
         \(checkVote)
         local names = $nameCount
@@ -190,16 +197,18 @@ package enum LockScripts {
         return {$reply.restored, 0}
         """)
 
-    /// Renews a lease at a node that holds it. Unlike ``extend``, a node that has lost it does not get it back: that is
-    /// safe only for a holder who remembers from round to round which nodes count.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: owner value, token, TTL in ms, run id.
-    /// Returns: 0 renewed; {0, 0} the node no longer holds the lock for this owner, or has granted it to another one
-    /// since; {-7, 0} it was revoked; {-1, 0} this incarnation may not vote.
-    /// Atomic: no lock can be granted between the check and the renewal.
     package static let keep = RedisScript(
         name: "keep", names: names(with: Extend.self) + keysOfLock,
+        contract: """
+            Renews a lease at a node that holds it. Unlike `extend`, a node that has lost it does not get it back: that
+            is safe only for a holder who remembers from round to round which nodes count.
+
+            KEYS: L, C, node.
+            ARGV: owner value, token, TTL in ms, run id.
+            Returns: 0 renewed; {0, 0} the node no longer holds the lock for this owner, or has granted it to another
+            one since; {-7, 0} it was revoked; {-1, 0} this incarnation may not vote.
+            Atomic: no lock can be granted between the check and the renewal.
+            """,
         """
         \(checkVote)
         \(hasReserved)
@@ -219,15 +228,17 @@ package enum LockScripts {
         names(with: Release.self)
         + .macros(["channel": "ARGV[$#arg + @1]", "semaphore": "ARGV[#KEYS + $#arg.rest]"])
 
-    /// Deletes the locks that this owner still has, announces it, and wakes the first in line or hands the
-    /// lock over to it.
-    ///
-    /// KEYS: L of each name.
-    /// ARGV: owner value, channel of each name, for a slot the L of its semaphore's line.
-    /// Returns: how many were freed.
-    /// Atomic: a key cannot get another owner between the check and the deletion.
     package static let release = RedisScript(
         name: "release", names: releaseNames,
+        contract: """
+            Deletes the locks that this owner still has, announces it, and wakes the first in line or hands the lock
+            over to it.
+
+            KEYS: L of each name.
+            ARGV: owner value, channel of each name, for a slot the L of its semaphore's line.
+            Returns: how many were freed.
+            Atomic: a key cannot get another owner between the check and the deletion.
+            """,
         """
         local freed = 0
         for place, key in ipairs(KEYS) do

@@ -14,14 +14,16 @@ extension LockScripts {
 
     private static let repairNames: LuaNames = names(with: Extend.self) + .macros(["arg.level": "ARGV[$#arg.rest]"])
 
-    /// Raises the counters to a level, if the node would renew the lease. This ends a reservation for a hand-over.
-    ///
-    /// KEYS: L of each name, C of each name, node.
-    /// ARGV: owner value, token, TTL in ms, level, run id.
-    /// Returns: 0 raised; {0, 0} the node would not renew the lease; {-1, 0} this incarnation may not vote.
-    /// Atomic: no lock can be granted between the check and the raise.
     static let raise: RedisScript = RedisScript(
         name: "raise", names: repairNames,
+        contract: """
+            Raises the counters to a level, if the node would renew the lease. This ends a reservation for a hand-over.
+
+            KEYS: L of each name, C of each name, node.
+            ARGV: owner value, token, TTL in ms, level, run id.
+            Returns: 0 raised; {0, 0} the node would not renew the lease; {-1, 0} this incarnation may not vote.
+            Atomic: no lock can be granted between the check and the raise.
+            """,
         """
         \(checkVote)
         local names, token = $nameCount, tonumber($arg.level)
@@ -37,16 +39,18 @@ extension LockScripts {
         return $renewed
         """)
 
-    /// Sets a lease again at a node that has lost it. The level is the holder's token, or one that a majority has
-    /// stored with ``raise``.
-    ///
-    /// KEYS: L of each name, C of each name, node.
-    /// ARGV: owner value, token, TTL in ms, level, run id.
-    /// Returns: 0 the node has the lease; {2, 0} it is set again; {-6, number} a counter or the floor is that number,
-    /// above the level; {0, 0} another owner has a lock; {-1, 0} this incarnation may not vote.
-    /// Atomic: no lock can be granted between the check and the entry.
     static let restore: RedisScript = RedisScript(
         name: "restore", names: repairNames,
+        contract: """
+            Sets a lease again at a node that has lost it. The level is the holder's token, or one that a majority has
+            stored with `raise`.
+
+            KEYS: L of each name, C of each name, node.
+            ARGV: owner value, token, TTL in ms, level, run id.
+            Returns: 0 the node has the lease; {2, 0} it is set again; {-6, number} a counter or the floor is that
+            number, above the level; {0, 0} another owner has a lock; {-1, 0} this incarnation may not vote.
+            Atomic: no lock can be granted between the check and the entry.
+            """,
         """
         \(checkVote)
         local names, token = $nameCount, tonumber($arg.level)
@@ -72,15 +76,18 @@ extension LockScripts {
         return {$reply.restored, 0}
         """)
 
-    /// Both steps for a reader: renews or restores its hold as ``extendShared`` does, and raises the counter where the
-    /// hold was kept. Readers share the counter, so none can leave a note; each renews with its last level instead.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: those of ``extendShared``, with the level before the run id.
-    /// Returns: as ``restore``.
-    /// Atomic: no writer can be granted the lock between the check and the raise.
     static let repairShared: RedisScript = RedisScript(
         name: "repair.shared", names: extendSharedNames + .macros(["arg.level": "ARGV[$($#arg.rest + 1)]"]),
+        contract: """
+            Both steps for a reader: renews or restores its hold as `extendShared` does, and raises the counter where
+            the hold was kept. Readers share the counter, so none can leave a note; each renews with its last level
+            instead.
+
+            KEYS: L, C, node.
+            ARGV: those of `extendShared`, with the level before the run id.
+            Returns: as `restore`.
+            Atomic: no writer can be granted the lock between the check and the raise.
+            """,
         """
         \(checkVote)
         local function extend()

@@ -6,16 +6,19 @@ extension LockScripts {
 
     enum Revoke: String, ScriptParameter { case level }
 
-    /// Makes the renewals of some holders fail, and keeps their holds until they end: it renames their owner values.
-    /// It also raises the counter above their tokens, so that a node without their holds does not take them again.
-    ///
-    /// KEYS: L, C, node.
-    /// ARGV: a level above the holders' tokens, their owner values, run id.
-    /// Returns: 0 the node renews none of them any more; {0, 0} another writer has the lock, and the counter is below
-    /// the level; {-1, 0} this incarnation may not vote.
-    /// Atomic: the lock is never free between the old owner value and the new one, and keeps its end.
     static let revoke: RedisScript = RedisScript(
         name: "revoke", names: names(with: Revoke.self) + keysOfLock,
+        contract: """
+            Makes the renewals of some holders fail, and keeps their holds until they end: it renames their owner
+            values. It also raises the counter above their tokens, so that a node without their holds does not take them
+            again.
+
+            KEYS: L, C, node.
+            ARGV: a level above the holders' tokens, their owner values, run id.
+            Returns: 0 the node renews none of them any more; {0, 0} another writer has the lock, and the counter is
+            below the level; {-1, 0} this incarnation may not vote.
+            Atomic: the lock is never free between the old owner value and the new one, and keeps its end.
+            """,
         """
         \(checkVoter)
         \(readToken)

@@ -1,14 +1,16 @@
 import HoldfastRedis
 
 extension LockScripts {
-    /// Finds the free ones among many locks. This is a hint; an attempt decides.
-    ///
-    /// KEYS: L of each lock.
-    /// ARGV: none.
-    /// Returns: {ms left of the lock that expires first or -1, place in KEYS of each free lock …}.
-    /// Atomic: nothing depends on it.
     static let vacant = RedisScript(
         name: "vacant",
+        contract: """
+            Finds the free ones among many locks. This is a hint; an attempt decides.
+
+            KEYS: L of each lock.
+            ARGV: none.
+            Returns: {ms left of the lock that expires first or -1, place in KEYS of each free lock …}.
+            Atomic: nothing depends on it.
+            """,
         """
         local found = {-1}
         for place, key in ipairs(KEYS) do

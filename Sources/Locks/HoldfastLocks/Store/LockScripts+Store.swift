@@ -9,21 +9,24 @@ extension LockScripts {
         case run, need, longestTTL, newCluster, maximumTTL, isDurable, server, neverFailsOver, acceptsEviction
     }
 
-    /// Lets the store vote, if it may. A server that may have lost data first waits for the longest lease that can be
-    /// out, counted from when a client first saw it. Its uptime would not do, because a replica was up long before its
-    /// promotion. Every admission puts the floor above the server's clock, since no other node knows the tokens.
-    ///
-    /// KEYS: choice, node.
-    /// ARGV: run id; `watch` to begin the wait only, `want` if the client needs locks, `claim` if it also knows of no
-    /// earlier release, `new` if it has just created the server; the client's longest TTL in ms; a new cluster id; a
-    /// maximum TTL in ms; 1 if the server syncs every write and never evicts; its own name or ''; 1 if it never fails
-    /// over; 1 if evictions are accepted.
-    /// Returns: {'voting', cluster id, maximum TTL}; {'waiting', ms left}; {'unclaimed'} nobody has chosen the store's
-    /// lock nodes; {'other', their addresses}; {'moving'}; {'member'} it is one of several lock nodes; {'clock'} its
-    /// clock gives no floor; {'restarted'} it is another incarnation.
-    /// Atomic: the choice, the floor and the vote appear together, and only on the server whose wait was measured.
     static let admitStore: RedisScript = RedisScript(
         name: "store.admit", needsRunID: true, names: names(with: AdmitStore.self) + keysOfStore,
+        contract: """
+            Lets the store vote, if it may. A server that may have lost data first waits for the longest lease that can
+            be out, counted from when a client first saw it. Its uptime would not do, because a replica was up long
+            before its promotion. Every admission puts the floor above the server's clock, since no other node knows the
+            tokens.
+
+            KEYS: choice, node.
+            ARGV: run id; `watch` to begin the wait only, `want` if the client needs locks, `claim` if it also knows of
+            no earlier release, `new` if it has just created the server; the client's longest TTL in ms; a new cluster
+            id; a maximum TTL in ms; 1 if the server syncs every write and never evicts; its own name or ''; 1 if it
+            never fails over; 1 if evictions are accepted.
+            Returns: {'voting', cluster id, maximum TTL}; {'waiting', ms left}; {'unclaimed'} nobody has chosen the
+            store's lock nodes; {'other', their addresses}; {'moving'}; {'member'} it is one of several lock nodes;
+            {'clock'} its clock gives no floor; {'restarted'} it is another incarnation.
+            Atomic: the choice, the floor and the vote appear together, and only on the server whose wait was measured.
+            """,
         """
         local run, need, guardsEviction = $arg.run, $arg.need, $arg.acceptsEviction ~= '1'
         if string.match(redis.call('INFO', 'server'), 'run_id:(%x+)') ~= run then return {$storeReply.restarted} end
@@ -86,14 +89,16 @@ extension LockScripts {
 
     enum ChooseNodes: String, ScriptParameter { case cluster, servers, longest }
 
-    /// Records a cluster as the store's lock nodes, unless the store has others.
-    ///
-    /// KEYS: choice, node.
-    /// ARGV: cluster id; the nodes' addresses; how long in ms their leases can last after another choice.
-    /// Returns: {'recorded'}; else {the store's choice, its addresses or ''}.
-    /// Atomic: of two first choices only one is recorded.
     static let chooseNodes: RedisScript = RedisScript(
         name: "store.choose", names: names(with: ChooseNodes.self) + keysOfStore,
+        contract: """
+            Records a cluster as the store's lock nodes, unless the store has others.
+
+            KEYS: choice, node.
+            ARGV: cluster id; the nodes' addresses; how long in ms their leases can last after another choice.
+            Returns: {'recorded'}; else {the store's choice, its addresses or ''}.
+            Atomic: of two first choices only one is recorded.
+            """,
         """
         local choice = redis.call('HMGET', $key.choice, $list(choice: $choiceField.nodes, $choiceField.servers))
         if not $choice.nodes then
@@ -109,14 +114,17 @@ extension LockScripts {
 
     enum BeginMove: String, ScriptParameter { case choice, move, shortestWait }
 
-    /// Ends the grants and renewals of the store's present lock nodes.
-    ///
-    /// KEYS: choice, node.
-    /// ARGV: the next choice; a random name for this move; the shortest wait in ms.
-    /// Returns: {the longest lease that can be out in ms, the store's high-water mark}; {} it has that choice already.
-    /// Atomic: the store grants nothing above the mark that it returns.
     static let beginMove: RedisScript = RedisScript(
         name: "store.move.begin", names: names(with: BeginMove.self) + keysOfStore,
+        contract: """
+            Ends the grants and renewals of the store's present lock nodes.
+
+            KEYS: choice, node.
+            ARGV: the next choice; a random name for this move; the shortest wait in ms.
+            Returns: {the longest lease that can be out in ms, the store's high-water mark}; {} it has that choice
+            already.
+            Atomic: the store grants nothing above the mark that it returns.
+            """,
         """
         local choice = redis.call('HMGET', $key.choice, $list(choice: $choiceField.nodes, $choiceField.longest))
         if $choice.nodes == $arg.choice then return {} end
@@ -141,14 +149,17 @@ extension LockScripts {
 
     enum FinishMove: String, ScriptParameter { case choice, move, servers, longest }
 
-    /// Records the next choice.
-    ///
-    /// KEYS: choice, node.
-    /// ARGV: the next choice; the move's name; the nodes' addresses; the longest lease in ms, as for ``chooseNodes``.
-    /// Returns: 1; 0 the store has forgotten this move, or another one has begun.
-    /// Atomic: a store that went back to an earlier state may have granted locks again, and the move does not end then.
     static let finishMove: RedisScript = RedisScript(
         name: "store.move.finish", names: names(with: FinishMove.self) + keysOfStore,
+        contract: """
+            Records the next choice.
+
+            KEYS: choice, node.
+            ARGV: the next choice; the move's name; the nodes' addresses; the longest lease in ms, as for `chooseNodes`.
+            Returns: 1; 0 the store has forgotten this move, or another one has begun.
+            Atomic: a store that went back to an earlier state may have granted locks again, and the move does not end
+            then.
+            """,
         """
         if redis.call('HGET', $key.choice, $choiceField.move) ~= $arg.move then return 0 end
         local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.nodes))

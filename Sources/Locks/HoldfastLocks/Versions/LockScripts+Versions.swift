@@ -28,15 +28,17 @@ extension LockScripts {
     private static let versionCall: LuaNames =
         names(with: VersionCall.self) + .list("name", of: "KEYS", from: 0, ["lock", "counter", "version", "claims"])
 
-    /// Reads the versions of names.
-    ///
-    /// KEYS: L, C, V and O of each name, node.
-    /// ARGV: a random stamp for names without one, the TTL of V in ms, 1 to advance the clock else 0, run id.
-    /// Returns: {1, epoch, clock, floor, for each name {stamp or '', last writer or '', since, floor}}; {-1, 0} this
-    /// incarnation may not vote.
-    /// Atomic: no plain grant comes between the look at the lock and the stamp.
     static let readVersions: RedisScript = RedisScript(
         name: "versions.read", names: versionCall + .macros(["arg.advancesClock": "ARGV[$#arg.rest]"]),
+        contract: """
+            Reads the versions of names.
+
+            KEYS: L, C, V and O of each name, node.
+            ARGV: a random stamp for names without one, the TTL of V in ms, 1 to advance the clock else 0, run id.
+            Returns: {1, epoch, clock, floor, for each name {stamp or '', last writer or '', since, floor}}; {-1, 0}
+            this incarnation may not vote.
+            Atomic: no plain grant comes between the look at the lock and the stamp.
+            """,
         """
         \(checkVote)
         \(readVersion)
@@ -47,17 +49,19 @@ extension LockScripts {
         return {$reply.done, epoch, clock, floor, found}
         """)
 
-    /// Stores a claim on names, and reads their versions and their other claims.
-    ///
-    /// KEYS: L, C, V and O of each name, node.
-    /// ARGV: a random stamp for names without one, the TTL of V in ms, id, holder, `w` or `r` for each name as one
-    /// text, run id.
-    /// Returns: as ``readVersions``, with {id, claim, …} at the end of each name's list.
-    /// Atomic: of two claims on a name, the later one sees the earlier one.
     static let claim: RedisScript = RedisScript(
         name: "versions.claim",
         names: versionCall + Claim.names("claim", from: VersionCall.allCases.count + 1)
             + .list("known", of: "known", ["stamp", "writer", "since", "floor", "claims"]),
+        contract: """
+            Stores a claim on names, and reads their versions and their other claims.
+
+            KEYS: L, C, V and O of each name, node.
+            ARGV: a random stamp for names without one, the TTL of V in ms, id, holder, `w` or `r` for each name as one
+            text, run id.
+            Returns: as `readVersions`, with {id, claim, …} at the end of each name's list.
+            Atomic: of two claims on a name, the later one sees the earlier one.
+            """,
         """
         \(checkVote)
         \(readVersion)
@@ -74,17 +78,19 @@ extension LockScripts {
 
     enum CloseClaims: String, ScriptParameter { case writer, ttl }
 
-    /// Closes the claims of one call. After a write the stamp is the id of the last claim, which its holder knows
-    /// without asking, unless another write came in between.
-    ///
-    /// KEYS: V and O of each name, E.
-    /// ARGV: the writer, or '' if the call had no effect; the TTL of V in ms; the ids, oldest first.
-    /// Returns: 0.
-    /// Atomic: nobody sees the old stamp without the claim.
     static let closeClaims: RedisScript = RedisScript(
         name: "versions.close",
         names: names(with: CloseClaims.self) + .list("name", of: "KEYS", from: 0, ["version", "claims"])
             + .macros(["lastClaim": "ARGV[#ARGV]", "epochKey": "KEYS[#KEYS]"]),
+        contract: """
+            Closes the claims of one call. After a write the stamp is the id of the last claim, which its holder knows
+            without asking, unless another write came in between.
+
+            KEYS: V and O of each name, E.
+            ARGV: the writer, or '' if the call had no effect; the TTL of V in ms; the ids, oldest first.
+            Returns: 0.
+            Atomic: nobody sees the old stamp without the claim.
+            """,
         """
         for place = 1, #KEYS - 1, $#name do
             local wrote = false

@@ -15,6 +15,8 @@ public final class RedisScript: Sendable {
     package let feature: String
     /// Whether the script relies on the server's run id. A user who may not call INFO is refused then.
     package let needsRunID: Bool
+    /// For a reviewer: what the script does, its KEYS and its ARGV, what it returns, and what is atomic.
+    package let contract: String
     /// How it was written and assembled; nil for plain Lua.
     package let assembly: LuaFragment?
     private let knownDigest = Mutex<(text: String, bytes: [UInt8])?>(nil)
@@ -29,15 +31,17 @@ public final class RedisScript: Sendable {
         minimumVersion = "5.0"
         feature = name
         needsRunID = false
+        contract = ""
         assembly = nil
     }
 
     package init(
         name: String, minimumVersion: String = "5.0", feature: String? = nil, needsRunID: Bool = false,
-        names: LuaNames = .none, file: String = #fileID, line: Int = #line, _ text: LuaText
+        names: LuaNames = .none, contract: String = "", file: String = #fileID, line: Int = #line, _ text: LuaText
     ) {
         let whole = LuaFragment(names: names, file: file, line: line, text)
         self.name = name
+        self.contract = contract
         assembly = whole
         source = whole.source
         self.minimumVersion = minimumVersion

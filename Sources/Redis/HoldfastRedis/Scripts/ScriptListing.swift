@@ -1,4 +1,4 @@
-/// A whole script for a reviewer: its text with the names, a comment before each fragment, and what each name means.
+/// A whole script for a reviewer: its contract, its text with the names, a comment before each fragment, and what each name means.
 package struct ScriptListing {
     static let preface: String = """
         -- Each $name is replaced before the server gets the script, as the end of this text shows. $#list.name is a
@@ -14,8 +14,18 @@ package struct ScriptListing {
         guard let whole = script.assembly else { return script.source }
         var listing = ScriptListing()
         listing.append(whole, indent: "")
-        return (["-- The script \(script.name) of \(whole.place).", preface, listing.code] + listing.legend).joined(
-            separator: "\n")
+        let head = ["-- The script \(script.name) of \(whole.place)."] + contract(of: script) + [preface]
+        return (head + [listing.code] + listing.legend).joined(separator: "\n")
+    }
+
+    private static func contract(of script: RedisScript) -> [String] {
+        var lines = script.contract.split(separator: "\n", omittingEmptySubsequences: false)
+        if lines == [""] { return [] }
+        if !lines.contains(where: { $0.hasPrefix("KEYS") || $0.hasPrefix("- KEYS") }) {
+            lines.append("KEYS: none. The script makes its keys from the prefix, as the names at the end show.")
+        }
+        lines.append("No other command runs during the script. If it fails, the server does not undo its writes.")
+        return ([""] + lines + [""]).map { $0.isEmpty ? "--" : "-- \($0)" }
     }
 
     private mutating func append(_ fragment: LuaFragment, indent: String) {

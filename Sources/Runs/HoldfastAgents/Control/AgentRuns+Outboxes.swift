@@ -64,7 +64,7 @@ extension AgentRuns {
     /// An outbox of which nobody has reported for so long is no longer in use.
     private static let outboxLifetime: Duration = .seconds(7 * 86_400)
 
-    private var outboxKey: RedisArgument { RedisArgument(store.first.key("outbox", "reports")) }
+    private var outboxKey: RedisArgument { RedisArgument(store.first.key(.outbox, "reports")) }
 
     /// The newest report of each outbox, by their names.
     package func outboxes(at now: WallTime) async throws(RunError) -> [OutboxReport] {
@@ -110,7 +110,7 @@ extension AgentRuns {
     }
 
     private func erasuresKey(_ outbox: String) -> RedisArgument {
-        RedisArgument(store.first.key("outbox", "erased:\(outbox)"))
+        RedisArgument(store.first.key(.outbox, "erased:\(outbox)"))
     }
 
     private func allOutboxes() async throws(RunError) -> [OutboxReport] {

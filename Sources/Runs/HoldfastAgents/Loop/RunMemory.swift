@@ -25,7 +25,7 @@ struct RunMemory: Sendable {
         _ thread: String?, _ store: RunStore
     ) async throws(RunError) -> (messages: [Message], echoes: TextEchoes) {
         guard let thread else { return ([], TextEchoes()) }
-        let reply = try await store.send(RedisCommand("HGET", RedisArgument(store.key("thread", thread)), "memory"))
+        let reply = try await store.send(RedisCommand("HGET", RedisArgument(store.key(.thread, thread)), "memory"))
         guard let bytes = reply.bytes else { return ([], TextEchoes()) }
         return (try store.messages(inMemory: bytes, of: thread), try store.echoes(inMemory: bytes, of: thread))
     }

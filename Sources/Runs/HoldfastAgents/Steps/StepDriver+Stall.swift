@@ -35,5 +35,5 @@ extension AgentRuns {
 }
 
 extension RunStore {
-    fileprivate func stallKey(of run: String) -> String { key("stall", run) }
+    fileprivate func stallKey(of run: String) -> String { key(.stall, run) }
 }

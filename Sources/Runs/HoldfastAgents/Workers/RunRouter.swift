@@ -112,14 +112,14 @@ final class RunRouter: Subqueues {
     func absentKey(in partition: RedisClient) -> String? {
         let store: RunStore = runs.store.part(in: partition)
         let isEmpty = state.withLock { $0.routes[store.keys.prefix] }?.isEmpty == true
-        return isEmpty ? store.key("routes", runs.queue.text) : nil
+        return isEmpty ? store.key(.routes, runs.queue.text) : nil
     }
 
     func refresh(in partition: RedisClient, isIdle: Bool) async {
         let store: RunStore = runs.store.part(in: partition)
         if !isForUnfitRuns { await announce(in: store) }
         if isIdle, absentKey(in: partition) != nil { return }
-        let key: RedisArgument = RedisArgument(store.key("routes", runs.queue.text))
+        let key: RedisArgument = RedisArgument(store.key(.routes, runs.queue.text))
         // The worker reports a store that is away, and the next refresh makes up for this one.
         guard
             let reply = try? await store.send(

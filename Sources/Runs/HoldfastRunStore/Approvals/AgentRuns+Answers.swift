@@ -94,28 +94,30 @@ extension RunStore {
 }
 
 extension AgentRuns {
-    /// Records a person's answer to a question that several people must agree on. It replaces the person's earlier one.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; the call's place; the field for the votes; the person; data of the answer; when the question
-    ///   was asked (microseconds).
-    /// - Returns: all answers by their persons, in JSON; `closed` if this question takes no answer any more, which then
-    ///   stays so.
-    /// Atomic: of two people who answer at the same time, the second sees the vote of the first.
     static let voteScript: RedisScript = RedisScript(
-        ofRuns: "agent.vote",
+        ofRuns: "agent.vote", parameters: "id place votesField person data askedAt",
+        contract: """
+            Records a person's answer to a question that several people must agree on. It replaces the person's earlier
+            one.
+
+            - ARGV: prefix; id; the call's place; the field for the votes; the person; data of the answer; when the
+              question was asked (microseconds).
+            - Returns: all answers by their persons, in JSON; `closed` if this question takes no answer any more, which
+              then stays so.
+            Atomic: of two people who answer at the same time, the second sees the vote of the first.
+            """,
         ArchiveGate.lua + StoreCipher.guardLua() + Lua.prelude.source + """
-            local run, place = P .. '\(RunKey.infix)' .. ARGV[2], ARGV[3]
+            local run, place = $runKey.run($arg.id), $arg.place
             if field(run, 'ask:' .. place) ~= 'open' then return 'closed' end
             local number = field(run, 'asked:' .. place) .. '-0'
-            local entry = call('XRANGE', P .. ':hf:journal:' .. ARGV[2], number, number)[1]
-            if not entry or entry[2][4] ~= ARGV[7] then return 'closed' end
+            local entry = call('XRANGE', $runKey.journal($arg.id), number, number)[1]
+            if not entry or entry[2][4] ~= $arg.askedAt then return 'closed' end
             local ends = cjson.decode(entry[2][6]).expires
             if type(ends) == 'number' and ends <= SEC * 1000000 + USEC then return 'closed' end
-            local votes = cjson.decode(call('HGET', run, ARGV[4]) or '{}')
-            votes[ARGV[5]] = ARGV[6]
+            local votes = cjson.decode(call('HGET', run, $arg.votesField) or '{}')
+            votes[$arg.person] = $arg.data
             votes = cjson.encode(votes)
-            call('HSET', run, ARGV[4], votes)
+            call('HSET', run, $arg.votesField, votes)
             return votes
             """)
 }

@@ -94,7 +94,7 @@ extension RunStore {
         let entries: [RedisReply] = try await read(
             all: zip(calls, numbers).map { call, number in
                 let id: RedisArgument = RedisArgument("\(number.text ?? "0")-0")
-                return RedisCommand("XRANGE", RedisArgument(key("journal", call.run)), id, id)
+                return RedisCommand("XRANGE", RedisArgument(key(.journal, call.run)), id, id)
             })
         var found: [RunApproval] = []
         for (call, reply) in zip(calls, entries) {

@@ -32,12 +32,12 @@ package enum ArchiveGate {
     /// - `bury(kind, name)`: notes that data of an item were deleted.
     package static let lua: String = """
         local hasURL = table.remove(ARGV) == '1'
-        local archive = ARGV[1] .. ':hf:archive'
+        local archive = $prefix .. $runTail.archive
         local function overrides(kind) return archive .. ':' .. kind end
         local function absence(kind, name) return archive .. ':absent:' .. kind .. ':' .. name end
         local function stampOf(name) return 'stamp:' .. tonumber(string.sub(redis.sha1hex(name), 1, 3), 16) % 1024 end
         local function keysOf(kind, name)
-          local function key(family) return ARGV[1] .. ':hf:' .. family .. ':' .. name end
+          local function key(family) return $prefix .. ':hf:' .. family .. ':' .. name end
           if kind == 'map' then
             local keys = { values = key('map'), order = key('map-order'), fence = key('map-fence') }
             return keys, keys.values, keys.fence
@@ -64,8 +64,8 @@ package enum ArchiveGate {
         local function missingChain(id)
           local question = missing('run', id)
           if question then return question end
-          local first = redis.call('HGET', ARGV[1] .. '\(RunKey.infix)' .. id, 'first')
-          local latest = redis.call('HGET', ARGV[1] .. '\(RunKey.infix)' .. (first or id), 'latest')
+          local first = redis.call('HGET', $prefix .. $runTail.run(id), $run.first)
+          local latest = redis.call('HGET', $prefix .. $runTail.run((first or id)), $run.latest)
           return first and missing('run', first) or latest and missing('run', latest)
         end
         local function nextToken(floor)
@@ -85,25 +85,29 @@ package enum ArchiveGate {
 
         """
 
-    /// Tells where an item is.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; kind; name.
-    /// - Returns: the token of its override if the store has both, as after a restore; else nothing.
     static let locate: RedisScript = RedisScript(
-        ofRuns: "agent.archive.locate",
+        ofRuns: "agent.archive.locate", parameters: "kind name",
+        contract: """
+            Tells where an item is.
+
+            - ARGV: prefix; kind; name.
+            - Returns: the token of its override if the store has both, as after a restore; else nothing.
+            """,
         lua + """
-            local kind, name = ARGV[2], ARGV[3]
+            local kind, name = $arg.kind, $arg.name
             return missing(kind, name) or isStored(kind, name) and redis.call('ZSCORE', overrides(kind), name)
             """)
 
-    /// Reads an ``ArchiveRecord``.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix.
-    /// - Returns: its values.
-    /// Atomic: the record is that of the server which it names.
-    static let describe: RedisScript = RedisScript(ofRuns: "agent.archive.describe", lua + "return archiveRecord()")
+    static let describe: RedisScript = RedisScript(
+        ofRuns: "agent.archive.describe",
+        contract: """
+            Reads an `ArchiveRecord`.
+
+            - ARGV: prefix.
+            - Returns: its values.
+            Atomic: the record is that of the server which it names.
+            """,
+        lua + "return archiveRecord()")
 
     /// A script's reply if it needs an item that may be in the archive.
     package struct Question: Sendable {

@@ -8,7 +8,7 @@ extension RunStore {
     package var hasArchiveURL: Bool { whole.configuration.archiveURL != nil }
     package var archiveKey: RedisArgument { RedisArgument("\(keys.prefix):hf:archive") }
 
-    package func overridesKey(_ kind: ArchiveKind) -> RedisArgument { RedisArgument(key("archive", kind.rawValue)) }
+    package func overridesKey(_ kind: ArchiveKind) -> RedisArgument { RedisArgument(key(.archive, kind.rawValue)) }
 
     package func archiveRecord() async throws(RunError) -> ArchiveRecord {
         guard let record = ArchiveRecord(try await callOnce(ArchiveGate.describe, [])) else {
@@ -110,7 +110,7 @@ extension RunStore {
     /// A field of a thread's hash, wherever that is.
     func field(_ field: String, ofThread thread: String) async throws(RunError) -> [UInt8]? {
         try await read(.thread, thread) { () async throws(RunError) in
-            try await send(RedisCommand("HGET", RedisArgument(key("thread", thread)), RedisArgument(field))).bytes
+            try await send(RedisCommand("HGET", RedisArgument(key(.thread, thread)), RedisArgument(field))).bytes
         } archived: {
             $0.fields[field]?.bytes
         }
@@ -120,7 +120,7 @@ extension RunStore {
     func file(_ field: String, of run: String) async throws(RunError) -> [UInt8]? {
         let stored: [UInt8]? = try await read(.run, run, [ArchivedItem.Selection(.files, field: field)]) {
             () async throws(RunError) in
-            try await send(RedisCommand("HGET", RedisArgument(key("files", run)), RedisArgument(field))).bytes
+            try await send(RedisCommand("HGET", RedisArgument(key(.files, run)), RedisArgument(field))).bytes
         } archived: { item throws(RunError) in
             try item.content(of: .files).last?.bytes
         }
@@ -131,7 +131,7 @@ extension RunStore {
     /// The fields and the values of all of them in turn, as they are stored.
     func files(of run: String) async throws(RunError) -> [RedisReply] {
         try await read(.run, run, [ArchivedItem.Selection(.files)]) { () async throws(RunError) -> [RedisReply]? in
-            let reply: RedisReply = try await send(RedisCommand("HGETALL", RedisArgument(key("files", run))))
+            let reply: RedisReply = try await send(RedisCommand("HGETALL", RedisArgument(key(.files, run))))
             return reply.array?.isEmpty == false ? reply.array : nil
         } archived: { item throws(RunError) in
             try item.content(of: .files)

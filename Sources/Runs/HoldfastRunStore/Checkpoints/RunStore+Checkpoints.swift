@@ -72,7 +72,7 @@ extension RunStore {
         return exported
     }
 
-    func checkpointKey(_ name: String) -> RedisArgument { RedisArgument(key("checkpoints", name)) }
+    func checkpointKey(_ name: String) -> RedisArgument { RedisArgument(key(.checkpoints, name)) }
 }
 
 extension AgentRuns {

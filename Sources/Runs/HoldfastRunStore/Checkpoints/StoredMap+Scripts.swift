@@ -1,27 +1,28 @@
 package import HoldfastRedis
 
 extension StoredMap {
-    /// Checks the fence, raises it, and changes the map.
-    ///
-    /// - KEYS: none; see `StoredMap.lua`.
-    /// - ARGV: prefix; the map; the token, or '' to pass the fence; 1 to empty the map first; then for each change
-    ///   `delete`, `add` or `put`, the key and the value.
-    /// - Returns: '' after the write; the fence if it is above the token.
-    /// Atomic: no write of an earlier holder follows one of a later holder.
     package static let writeScript: RedisScript = RedisScript(
-        ofRuns: "map.write",
+        ofRuns: "map.write", parameters: "map token empties",
+        contract: """
+            Checks the fence, raises it, and changes the map.
+
+            - ARGV: prefix; the map; the token, or '' to pass the fence; 1 to empty the map first; then for each change
+              `delete`, `add` or `put`, the key and the value.
+            - Returns: '' after the write; the fence if it is above the token.
+            Atomic: no write of an earlier holder follows one of a later holder.
+            """,
         StoredMap.lua + StoreCipher.guardLua() + """
             local fence = redis.call('GET', keys.fence)
-            if ARGV[3] ~= '' then
-              if fence and tonumber(fence) > tonumber(ARGV[3]) then return fence end
-              redis.call('SET', keys.fence, ARGV[3])
+            if $arg.token ~= '' then
+              if fence and tonumber(fence) > tonumber($arg.token) then return fence end
+              redis.call('SET', keys.fence, $arg.token)
               -- Checkpoints expire with their last run, and this is a later one.
-              for _, key in ipairs(fence ~= ARGV[3] and { keys.values, keys.order } or {}) do
+              for _, key in ipairs(fence ~= $arg.token and { keys.values, keys.order } or {}) do
                 redis.call('PERSIST', key)
               end
             end
-            if ARGV[4] == '1' then redis.call('UNLINK', keys.values, keys.order) end
-            for at = 5, #ARGV, 3 do
+            if $arg.empties == '1' then redis.call('UNLINK', keys.values, keys.order) end
+            for at = $#arg.rest, #ARGV, 3 do
               local change, key = ARGV[at], ARGV[at + 1]
               if change == 'delete' then
                 redis.call('HDEL', keys.values, key)
@@ -31,20 +32,21 @@ extension StoredMap {
                 redis.call('ZADD', keys.order, 0, key)
               end
             end
-            changed(ARGV[4] == '1')
+            changed($arg.empties == '1')
             return ''
             """)
 
-    /// Reads values.
-    ///
-    /// - KEYS: none; see `StoredMap.lua`.
-    /// - ARGV: prefix; the map; the keys.
-    /// - Returns: the value of each key, or nothing for it.
     package static let readScript: RedisScript = RedisScript(
-        ofRuns: "map.read",
+        ofRuns: "map.read", parameters: "map",
+        contract: """
+            Reads values.
+
+            - ARGV: prefix; the map; the keys.
+            - Returns: the value of each key, or nothing for it.
+            """,
         StoredMap.lua + """
             local found = {}
-            for at = 3, #ARGV, 1000 do
+            for at = $#arg.rest, #ARGV, 1000 do
               for _, value in ipairs(redis.call('HMGET', keys.values, unpack(ARGV, at, math.min(at + 999, #ARGV)))) do
                 found[#found + 1] = value
               end

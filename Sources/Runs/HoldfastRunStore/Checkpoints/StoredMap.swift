@@ -12,7 +12,7 @@ package struct StoredMap: Sendable {
     /// map is in the archive. `changed(hasDeleted)` must follow a change.
     package static let lua: String =
         ArchiveGate.lua + """
-            local name, keys = ARGV[2], keysOf('map', ARGV[2])
+            local name, keys = $arg.map, keysOf('map', $arg.map)
             local mayMove = string.find(name, '\(CheckpointThread.mapMark)', 1, true)
             local question = mayMove and missing('map', name)
             if question then return question end

@@ -50,8 +50,8 @@ package struct CapLedgers: Sendable {
     private static let lua: String =
         Lua.prelude.source + """
             local MS = SEC * 1000 + math.floor(USEC / 1000)
-            local function shares(ledger) return P .. ':hf:cap:' .. ledger end
-            local function times(ledger) return P .. ':hf:cap-times:' .. ledger end
+            local function shares(ledger) return $runKey.cap(ledger) end
+            local function times(ledger) return $runKey.capTimes(ledger) end
             local function whole(number) return string.format('%.0f', number) end
             local function share(ledger, id) return tonumber(call('HGET', shares(ledger), id) or 0) or 0 end
             local function add(ledger, units)
@@ -71,18 +71,20 @@ package struct CapLedgers: Sendable {
 
             """
 
-    /// Reserves the shares of a call, if all its caps have room.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the reservation; then for each share its ledger, the window (ms), its units, and the most units
-    ///   of the ledger or ''.
-    /// - Returns: `ok`; `again` old shares are still being removed; `{index, total}` this share, from 0, has no room.
-    /// Atomic: no total passes its limit, and a share counts once however often it is reserved.
     package static let reserve = RedisScript(
-        ofRuns: "cap.reserve",
+        ofRuns: "cap.reserve", parameters: "reservation",
+        contract: """
+            Reserves the shares of a call, if all its caps have room.
+
+            - ARGV: prefix; the reservation; then for each share its ledger, the window (ms), its units, and the most
+              units of the ledger or ''.
+            - Returns: `ok`; `again` old shares are still being removed; `{index, total}` this share, from 0, has no
+              room.
+            Atomic: no total passes its limit, and a share counts once however often it is reserved.
+            """,
         lua + """
-            local id = ARGV[2]
-            for at = 3, #ARGV, 4 do
+            local id = $arg.reservation
+            for at = $#arg.rest, #ARGV, 4 do
               local ledger, units, most = ARGV[at], tonumber(ARGV[at + 2]), tonumber(ARGV[at + 3])
               if not expire(ledger, ARGV[at + 1]) then return 'again' end
               -- Only a worker that has lost its run comes so late. It cannot begin its call.
@@ -91,7 +93,7 @@ package struct CapLedgers: Sendable {
               local others = share(ledger, 'total') - own
               if most and units > own and others + units > most then return { (at - 3) / 4, whole(others) } end
             end
-            for at = 3, #ARGV, 4 do
+            for at = $#arg.rest, #ARGV, 4 do
               local ledger = ARGV[at]
               add(ledger, tonumber(ARGV[at + 2]) - share(ledger, id))
               call('HSET', shares(ledger), id, ARGV[at + 2])
@@ -101,17 +103,18 @@ package struct CapLedgers: Sendable {
             return 'ok'
             """)
 
-    /// Gives the shares of a reservation back.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the reservation; its ledgers.
-    /// - Returns: nothing.
-    /// Atomic: a share is given back once.
     package static let giveBack = RedisScript(
-        ofRuns: "cap.return",
+        ofRuns: "cap.return", parameters: "reservation",
+        contract: """
+            Gives the shares of a reservation back.
+
+            - ARGV: prefix; the reservation; its ledgers.
+            - Returns: nothing.
+            Atomic: a share is given back once.
+            """,
         lua + """
-            local id = ARGV[2]
-            for _, ledger in ipairs({ unpack(ARGV, 3) }) do
+            local id = $arg.reservation
+            for _, ledger in ipairs({ unpack(ARGV, $#arg.rest) }) do
               if call('EXISTS', shares(ledger)) == 1 then
                 add(ledger, -share(ledger, id))
                 call('HSET', shares(ledger), id, 'returned')
@@ -120,12 +123,13 @@ package struct CapLedgers: Sendable {
             end
             """)
 
-    /// Reads a total.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the ledger; its window (ms).
-    /// - Returns: its units, or `again`.
     static let read = RedisScript(
-        ofRuns: "cap.total",
-        lua + "return expire(ARGV[2], ARGV[3]) and whole(share(ARGV[2], 'total')) or 'again'")
+        ofRuns: "cap.total", parameters: "ledger window",
+        contract: """
+            Reads a total.
+
+            - ARGV: prefix; the ledger; its window (ms).
+            - Returns: its units, or `again`.
+            """,
+        lua + "return expire($arg.ledger, $arg.window) and whole(share($arg.ledger, 'total')) or 'again'")
 }

@@ -16,44 +16,46 @@ import HoldfastValues
 package enum ControlScripts {
     /// A part of ``RunScripts/append``. A test removes it, and shows what happens without it.
     package static let guardLua: String = """
-        if knownControls ~= 'any' and knownControls ~= field(P .. ':hf:controls', 'digest') then
-          return { 'controls', field(P .. ':hf:controls', 'data') }
+        if knownControls ~= 'any' and knownControls ~= field($runKey.controls, 'digest') then
+          return { 'controls', field($runKey.controls, 'data') }
         end
         """
 
-    /// Confirms the controls by which a worker is about to hold, refuse or ask about a call.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; their digest; the id of the run if they hold it, or ''.
-    /// - Returns: 1, or `{data}` if the store has other controls.
-    /// Atomic: either the worker learns of a change, or that change wakes its run.
     static let confirm = RedisScript(
-        ofRuns: "controls.confirm",
+        ofRuns: "controls.confirm", parameters: "digest heldRun",
+        contract: """
+            Confirms the controls by which a worker is about to hold, refuse or ask about a call.
+
+            - ARGV: prefix; their digest; the id of the run if they hold it, or ''.
+            - Returns: 1, or `{data}` if the store has other controls.
+            Atomic: either the worker learns of a change, or that change wakes its run.
+            """,
         Lua.prelude.source + RunKey.lua + """
 
-            local key, id = P .. ':hf:controls', ARGV[3]
-            if field(key, 'digest') ~= ARGV[2] then return { field(key, 'data') } end
+            local key, id = $runKey.controls, $arg.heldRun
+            if field(key, 'digest') ~= $arg.digest then return { field(key, 'data') } end
             if id ~= '' and call('EXISTS', run(id)) == 1 then
-              call('HSET', run(id), 'held', '1')
+              call('HSET', run(id), $run.held, '1')
               call('SADD', key .. ':held', id)
             end
             return 1
             """)
 
-    /// Stores controls.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; their data; their digest; the digest of those that they replace.
-    /// - Returns: 1 if the partition has them now, or 0 if it has other controls than the replaced ones.
-    /// Atomic: of two changes at the same time, one must be repeated on the result of the other.
     static let replace = RedisScript(
-        ofRuns: "controls.replace",
+        ofRuns: "controls.replace", parameters: "data digest replaced",
+        contract: """
+            Stores controls.
+
+            - ARGV: prefix; their data; their digest; the digest of those that they replace.
+            - Returns: 1 if the partition has them now, or 0 if it has other controls than the replaced ones.
+            Atomic: of two changes at the same time, one must be repeated on the result of the other.
+            """,
         Lua.prelude.source + """
-            local key = P .. ':hf:controls'
+            local key = $runKey.controls
             local digest = field(key, 'digest')
-            if digest == ARGV[3] then return 1 end
-            if digest ~= ARGV[4] then return 0 end
-            call('HSET', key, 'data', ARGV[2], 'digest', ARGV[3])
+            if digest == $arg.digest then return 1 end
+            if digest ~= $arg.replaced then return 0 end
+            call('HSET', key, 'data', $arg.data, 'digest', $arg.digest)
             if call('EXISTS', key .. ':held') == 1 then
               call('SUNIONSTORE', key .. ':waking', key .. ':waking', key .. ':held')
               call('UNLINK', key .. ':held')
@@ -61,16 +63,17 @@ package enum ControlScripts {
             return 1
             """)
 
-    /// Wakes some of the runs that were held at the last change. Those that are still held wait again.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix.
-    /// - Returns: how many are left.
-    /// Atomic: a run leaves the set only with its wake.
     static let wake = RedisScript(
         ofRuns: "controls.wake",
+        contract: """
+            Wakes some of the runs that were held at the last change. Those that are still held wait again.
+
+            - ARGV: prefix.
+            - Returns: how many are left.
+            Atomic: a run leaves the set only with its wake.
+            """,
         RunLua.prelude + """
-            local key = P .. ':hf:controls:waking'
+            local key = $runKey.controlsWaking
             for _, id in ipairs(call('SPOP', key, 100)) do wake(id) end
             return call('SCARD', key)
             """)

@@ -4,27 +4,29 @@ import HoldfastRedis
 /// An effect's own run records its undo.
 extension Effects {
     private enum Mark: String, ScriptParameter {
-        case id, place
-        /// An ``UndoMark``.
-        case mark
+        case id, place, mark
     }
 
-    /// Sets the mark of an effect, unless its run is gone.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; ``Mark``.
-    /// - Returns: nothing.
-    /// Atomic: of two plans, the slower one does not take `done` back.
     static let markScript = RedisScript(
         ofRuns: "effects.mark",
+        contract: """
+            Sets the mark of an effect, unless its run is gone.
+
+            - ARGV: prefix; `Mark`.
+            - `Mark`:
+              - id, place.
+              - mark: an `UndoMark`.
+            - Returns: nothing.
+            Atomic: of two plans, the slower one does not take `done` back.
+            """,
         ArchiveGate.lua + RunLua.prelude + """
             \(Mark.lua)
             local question = missing('run', id)
             if question then return question end
-            local marks = decode(field(run(id), 'undos'))
+            local marks = decode(field(run(id), $run.undos))
             if call('EXISTS', run(id)) == 0 or marks[place] == '\(UndoMark.done.rawValue)' then return end
             marks[place] = mark
-            call('HSET', run(id), 'undos', cjson.encode(marks))
+            call('HSET', run(id), $run.undos, cjson.encode(marks))
             """)
 
     package func mark(_ place: CallPlace, of run: String, as mark: UndoMark) async throws(RunError) {

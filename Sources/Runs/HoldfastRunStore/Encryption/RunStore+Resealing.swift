@@ -70,15 +70,16 @@ extension RunStore {
             Self.replaceEntriesScript, [key, part == .stream ? RedisArgument(recordKey(run)) : ""] + changes)
     }
 
-    /// Finds keys that may have users' data.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the cursor of SCAN.
-    /// - Returns: the next cursor; then each key with its family and the name behind that.
     static let scanScript: RedisScript = RedisScript(
-        ofRuns: "agent.reseal.scan",
+        ofRuns: "agent.reseal.scan", parameters: "cursor",
+        contract: """
+            Finds keys that may have users' data.
+
+            - ARGV: prefix; the cursor of SCAN.
+            - Returns: the next cursor; then each key with its family and the name behind that.
+            """,
         #"""
-        local P, page = ARGV[1], redis.call('SCAN', ARGV[2], 'COUNT', 200)
+        local P, page = $prefix, redis.call('SCAN', $arg.cursor, 'COUNT', 200)
         local families = { journal = true, stream = true, run = true, thread = true, files = true, map = true }
         local found = { page[1] }
         for _, key in ipairs(page[2]) do
@@ -95,38 +96,40 @@ extension RunStore {
         return found
         """#)
 
-    /// Replaces values of a hash.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the hash; then for each value its field, what the caller has read, and what replaces that.
-    /// - Returns: nothing.
-    /// Atomic: a value that was changed or deleted since stays so.
     static let replaceFieldsScript: RedisScript = RedisScript(
-        ofRuns: "agent.reseal.fields",
+        ofRuns: "agent.reseal.fields", parameters: "hash",
+        contract: """
+            Replaces values of a hash.
+
+            - ARGV: prefix; the hash; then for each value its field, what the caller has read, and what replaces that.
+            - Returns: nothing.
+            Atomic: a value that was changed or deleted since stays so.
+            """,
         """
-        for at = 3, #ARGV, 3 do
-          if redis.call('HGET', ARGV[2], ARGV[at]) == ARGV[at + 1] then
-            redis.call('HSET', ARGV[2], ARGV[at], ARGV[at + 2])
+        for at = $#arg.rest, #ARGV, 3 do
+          if redis.call('HGET', $arg.hash, ARGV[at]) == ARGV[at + 1] then
+            redis.call('HSET', $arg.hash, ARGV[at], ARGV[at + 2])
           end
         end
         """)
 
-    /// Replaces the data of entries. Redis cannot change an entry, so this writes the whole key anew.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the journal or stream; for a stream the record of its run, else ''; then for each entry its id
-    ///   with its last value but one, which tell it from an entry of a later run, and its new data.
-    /// - Returns: nothing.
-    /// Atomic: readers and writers see all entries, under the same ids.
     static let replaceEntriesScript: RedisScript = RedisScript(
-        ofRuns: "agent.reseal.entries",
+        ofRuns: "agent.reseal.entries", parameters: "key record",
+        contract: """
+            Replaces the data of entries. Redis cannot change an entry, so this writes the whole key anew.
+
+            - ARGV: prefix; the journal or stream; for a stream the record of its run, else ''; then for each entry its
+              id with its last value but one, which tell it from an entry of a later run, and its new data.
+            - Returns: nothing.
+            Atomic: readers and writers see all entries, under the same ids.
+            """,
         """
-        local call, key, changes, growth = redis.call, ARGV[2], {}, 0
-        for at = 4, #ARGV, 2 do changes[ARGV[at]] = ARGV[at + 1] end
+        local call, key, changes, growth = redis.call, $arg.key, {}, 0
+        for at = $#arg.rest, #ARGV, 2 do changes[ARGV[at]] = ARGV[at + 1] end
         local entries, life = call('XRANGE', key, '-', '+'), call('PTTL', key)
         -- A full store refuses only the first write of a script, so that must come before the deletion.
-        call('SET', ARGV[1] .. ':hf:resealing', '')
-        call('DEL', ARGV[1] .. ':hf:resealing', key)
+        call('SET', $prefix .. $runTail.resealing, '')
+        call('DEL', $prefix .. $runTail.resealing, key)
         for _, entry in ipairs(entries) do
           local fields = entry[2]
           local data = changes[entry[1] .. ' ' .. fields[#fields - 2]] or fields[#fields]
@@ -134,8 +137,8 @@ extension RunStore {
           call('XADD', key, entry[1], unpack(fields))
         end
         if life >= 0 then call('PEXPIRE', key, life + 1) end
-        local counts = ARGV[3] ~= '' and call('HGET', ARGV[3], 'streamed') or ''
+        local counts = $arg.record ~= '' and call('HGET', $arg.record, 'streamed') or ''
         local last, bytes, rest = string.match(counts, '(%d+) (%d+) (.*)')
-        if last then call('HSET', ARGV[3], 'streamed', string.format('%s %d %s', last, bytes + growth, rest)) end
+        if last then call('HSET', $arg.record, 'streamed', string.format('%s %d %s', last, bytes + growth, rest)) end
         """)
 }

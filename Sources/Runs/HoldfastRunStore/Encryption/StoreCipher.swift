@@ -21,7 +21,7 @@ package struct StoreCipher: Sendable {
     /// Lua: ends a script for ``writing(_:)`` unless the writer has the store's keys.
     /// It takes ``Sealer/keyIDs`` from the end of ARGV.
     /// - Parameter key: An expression for the name of the store's record.
-    package static func guardLua(key: String = "ARGV[1] .. ':hf:encryption'") -> String {
+    package static func guardLua(key: String = "$prefix .. $runTail.encryption") -> String {
         """
         do
           local own, recorded = table.remove(ARGV), redis.call('GET', \(key)) or ''
@@ -110,19 +110,20 @@ package struct StoreCipher: Sendable {
         return .store(error)
     }
 
-    /// Adds a writer's newest key to the store's record.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the ids of the writer's keys.
-    /// - Returns: the id of the store's newest key if the writer lacks it; else nothing.
-    /// Atomic: of two processes with different keys, only one can begin.
     static let record: RedisScript = RedisScript(
-        ofRuns: "agent.keys",
+        ofRuns: "agent.keys", parameters: "keyIDs",
+        contract: """
+            Adds a writer's newest key to the store's record.
+
+            - ARGV: prefix; the ids of the writer's keys.
+            - Returns: the id of the store's newest key if the writer lacks it; else nothing.
+            Atomic: of two processes with different keys, only one can begin.
+            """,
         """
-        local key = ARGV[1] .. ':hf:encryption'
-        local recorded, newest = redis.call('GET', key) or '', string.sub(ARGV[2], -8)
+        local key = $prefix .. $runTail.encryption
+        local recorded, newest = redis.call('GET', key) or '', string.sub($arg.keyIDs, -8)
         local last = string.sub(recorded, -8)
-        if not string.find(ARGV[2], last, 1, true) then return last end
+        if not string.find($arg.keyIDs, last, 1, true) then return last end
         if not string.find(recorded, newest, 1, true) then
           redis.call('SET', key, recorded == '' and newest or recorded .. ' ' .. newest)
         end

@@ -3,29 +3,30 @@ import HoldfastRedis
 
 /// Takes runs out of the memory of threads.
 extension RunStore {
-    /// Replaces the memory of a thread, or deletes the thread.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; thread; then its memory as the caller has read it and the new one, or nothing to delete it.
-    /// - Returns: 0 if the memory has changed meanwhile, or if there is no such thread; else 1.
-    /// Atomic: the end of another run is not overwritten, and an active run does not bring a deleted memory back.
     static let forgetScript: RedisScript = RedisScript(
-        ofRuns: "agent.forget",
+        ofRuns: "agent.forget", parameters: "thread known new",
+        contract: """
+            Replaces the memory of a thread, or deletes the thread.
+
+            - ARGV: prefix; thread; then its memory as the caller has read it and the new one, or nothing to delete it.
+            - Returns: 0 if the memory has changed meanwhile, or if there is no such thread; else 1.
+            Atomic: the end of another run is not overwritten, and an active run does not bring a deleted memory back.
+            """,
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + """
-            local key, question = thread(ARGV[2]), missing('thread', ARGV[2])
+            local key, question = thread($arg.thread), missing('thread', $arg.thread)
             if question then return question end
-            if ARGV[3] then
-              if field(key, 'memory') ~= ARGV[3] then return 0 end
-              call('HSET', key, 'memory', ARGV[4])
-              bury('thread', ARGV[2])
+            if $arg.known then
+              if field(key, 'memory') ~= $arg.known then return 0 end
+              call('HSET', key, 'memory', $arg.new)
+              bury('thread', $arg.thread)
               return 1
             end
             local active = live(field(key, 'active'))
             local existed = call('DEL', key)
-            bury('thread', ARGV[2])
+            bury('thread', $arg.thread)
             if active then
               call('HSET', key, 'active', active)
-              call('HSET', run(active), 'forget', '1')
+              call('HSET', run(active), $run.forget, '1')
             end
             return existed
             """)

@@ -167,7 +167,7 @@ extension RunStore {
         return wasBehind
     }
 
-    func indexKey(_ name: String) -> RedisArgument { RedisArgument(key("index", name)) }
+    func indexKey(_ name: String) -> RedisArgument { RedisArgument(key(.index, name)) }
 
     /// Sends commands that change nothing, in one round trip.
     package func read(all commands: [RedisCommand]) async throws(RunError) -> [RedisReply] {
@@ -227,7 +227,7 @@ extension RunStore {
             statuses.flatMap { status in terms.map { indexKey("\(status):\($0)") } }
         }
         if sources.isEmpty {
-            sources = [statuses.map { RedisArgument(key("runs", $0)) }]
+            sources = [statuses.map { RedisArgument(key(.runs, $0)) }]
         } else {
             try await updateIndex()
         }

@@ -23,17 +23,18 @@ import HoldfastValues
 package enum RunIndexScript {
     static let keptDays: Int = 400
 
-    /// Brings the index up to date, a bounded part at a time.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; then the ids of the runs to look at, or none for those that have changed.
-    /// - Returns: 1 if more runs have changed, else 0.
-    /// Atomic: the tokens of a run are counted once, however many readers update the index.
     package static let update: RedisScript = RedisScript(
         ofRuns: "agent.index",
+        contract: """
+            Brings the index up to date, a bounded part at a time.
+
+            - ARGV: prefix; then the ids of the runs to look at, or none for those that have changed.
+            - Returns: 1 if more runs have changed, else 0.
+            Atomic: the tokens of a run are counted once, however many readers update the index.
+            """,
         Lua.prelude.source + RunField.lua + entries + RunRetention.listLua + """
             if #ARGV > 1 then
-              for at = 2, #ARGV do sync(ARGV[at]) end
+              for at = $#arg.rest, #ARGV do sync(ARGV[at]) end
               return 0
             end
             local more = unlistExpired(100) and 1 or 0
@@ -42,12 +43,12 @@ package enum RunIndexScript {
             if #gone == 100 then more = 1 end
             local used = {}
             for _, status in ipairs({ \(RunStatus.allCases.map { "'\($0.rawValue)'" }.joined(separator: ", ")) }) do
-              if call('EXISTS', P .. ':hf:runs:' .. status, index .. ':' .. status .. ':all') > 0 then
+              if call('EXISTS', $runKey.runs(status), index .. ':' .. status .. ':all') > 0 then
                 used[#used + 1] = status
               end
             end
             for _, status in ipairs(used) do
-              local source, all = P .. ':hf:runs:' .. status, index .. ':' .. status .. ':all'
+              local source, all = $runKey.runs(status), index .. ':' .. status .. ':all'
               local mark = call('HGET', index .. ':marks', status) or '-inf'
               local page = call('ZRANGEBYSCORE', source, mark, '+inf', 'WITHSCORES', 'LIMIT', 0, 100)
               local last, full = nil, #page == 200
@@ -85,7 +86,7 @@ package enum RunIndexScript {
     /// `sync(id)` makes the index agree with a run's record, and returns the run's status, or false if it is gone.
     /// `read` counts the bytes that were read from journals.
     package static let entries: String = """
-        local index, read = P .. ':hf:index', 0
+        local index, read = $runKey.index, 0
         local over = { completed = true, stopped = true, failed = true, cancelled = true }
         local function object(text)
           local ok, value = pcall(cjson.decode, text)
@@ -93,7 +94,7 @@ package enum RunIndexScript {
         end
         local function only(kind, value) return type(value) == kind and value or nil end
         local function event(command, id, from, to)
-          local found = call(command, P .. ':hf:journal:' .. id, from, to, 'COUNT', 1)[1]
+          local found = call(command, $runKey.journal(id), from, to, 'COUNT', 1)[1]
           local data = found and found[2][6] or ''
           read = read + #data
           return object(data)
@@ -145,13 +146,13 @@ package enum RunIndexScript {
         local function add(entry, what, amount)
           if amount <= 0 then return end
           local day, name = math.floor(tonumber(entry.updated) / 86400000), what .. ':' .. entry.agent
-          for _, key in ipairs({ P .. ':hf:usage', P .. ':hf:usage:' .. int(day) }) do
+          for _, key in ipairs({ $runKey.usage, $runKey.usage(int(day)) }) do
             -- Clients may be able to choose the names of agents.
             if call('HLEN', key) < 10000 or call('HEXISTS', key, name) == 1 then
               call('HINCRBYFLOAT', key, name, string.format('%.12g', amount))
             end
           end
-          call('EXPIREAT', P .. ':hf:usage:' .. int(day), int((day + \(keptDays)) * 86400))
+          call('EXPIREAT', $runKey.usage(int(day)), int((day + \(keptDays)) * 86400))
         end
         local function account(entry, summary)
           local used, price, now = only('table', summary.used) or {}, entry.price or {}, {}
@@ -170,7 +171,7 @@ package enum RunIndexScript {
           if entry.refused then add(entry, 'refused', 1) end
         end
         local function sync(id)
-          local known = record(P .. '\(RunKey.infix)' .. id, 'status', 'updated', 'created', 'agent', 'thread',
+          local known = record($runKey.run(id), 'status', 'updated', 'created', 'agent', 'thread',
             'parent', 'summary')
           local status, stored = known.status, call('HGET', index, id)
           local entry = stored and cjson.decode(stored)
@@ -178,7 +179,7 @@ package enum RunIndexScript {
             local isSame = entry.status == status and entry.updated == known.updated and entry.created == known.created
             if isSame then return status end
             place(id, entry, false)
-            if entry.status ~= status then call('ZREM', P .. ':hf:runs:' .. entry.status, id) end
+            if entry.status ~= status then call('ZREM', $runKey.runs(entry.status), id) end
           end
           if not status then
             if entry then call('HDEL', index, id) end

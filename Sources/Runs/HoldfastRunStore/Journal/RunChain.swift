@@ -13,17 +13,17 @@ enum RunChain {
     ///   the end of its list, out of the way of the others.
     /// - `expireFirst(id)`: lets the first run of the chain expire together with this one, or keeps it again.
     static let lua: String = """
-        local function sentKeys(first) return P .. ':hf:sent:' .. first end
+        local function sentKeys(first) return $runKey.sent(first) end
         local function current(id)
-          local own = record(run(id), 'latest', 'first', 'created')
+          local own = record(run(id), $run.latest, $run.first, $run.created)
           if own.latest or not own.first then return own.latest or id, id end
-          local first = record(run(own.first), 'latest', 'created')
+          local first = record(run(own.first), $run.latest, $run.created)
           -- The first run may have been deleted after the end of its chain, and its id used again.
           if first.latest and tonumber(first.created) <= tonumber(own.created) then return first.latest, own.first end
           return id, id
         end
         local function spare(id, status)
-          if not live(field(run(id), 'latest')) then return false end
+          if not live(field(run(id), $run.latest)) then return false end
           move(id, status, status)
           return true
         end
@@ -41,7 +41,7 @@ enum RunChain {
     static let startLua: String = """
         local function startSuccessor(id, successor)
           local heir, _, first = successor.id, current(id)
-          local known = record(run(id), 'thread', 'parent', 'waiters')
+          local known = record(run(id), $run.thread, $run.parent, $run.waiters)
           local names = { 'home', 'keep', 'thread', 'parent', 'agent', 'webhook', 'secrets', 'waiters', 'generation',
             '\(EarlierRelease.absentField)' }
           local fields = { 'first', first, 'digest', successor.digest, 'stem', successor.stem, 'created', micros,
@@ -55,10 +55,10 @@ enum RunChain {
             call('XADD', journal(heir), int(number) .. '-0', 'kind', entry[1], 'at', micros, 'data', entry[2])
           end
           if first == id then call('DEL', sentKeys(id)) end
-          call('HSET', run(first), 'latest', heir)
+          call('HSET', run(first), $run.latest, heir)
           if known.thread ~= '' then call('HSET', thread(known.thread), 'active', heir) end
           if known.parent ~= '' then call('SADD', children(known.parent), heir) end
-          if known.waiters then call('HDEL', run(id), 'waiters') end
+          if known.waiters then call('HDEL', run(id), $run.waiters) end
           activate(heir)
         end
 
@@ -71,28 +71,28 @@ enum RunChain {
     ///   Without `lastData` it only cancels the original. With `events` the new run gets its place in its chain.
     static let takeoverLua: String = """
         local function isUnchanged(takeover)
-          local known = record(run(takeover.original), 'entries', 'wakes', 'fork')
+          local known = record(run(takeover.original), $run.entries, $run.wakes, $run.fork)
           return not takeover.entries or not known.fork and tonumber(known.entries) == takeover.entries
             and tonumber(known.wakes or 0) == takeover.wakes
         end
         local function inherit(heir, id, events)
           local _, first = current(id)
-          local known = record(run(id), 'webhook', 'waiters', 'generation')
-          if field(run(heir), 'webhook') == '' then call('HSET', run(heir), 'webhook', known.webhook) end
+          local known = record(run(id), $run.webhook, $run.waiters, $run.generation)
+          if field(run(heir), $run.webhook) == '' then call('HSET', run(heir), $run.webhook, known.webhook) end
           for _, name in ipairs({ 'waiters', 'generation' }) do
             if known[name] then call('HSET', run(heir), name, known[name]) end
           end
-          call('HDEL', run(id), 'waiters')
+          call('HDEL', run(id), $run.waiters)
           if first == id then call('DEL', sentKeys(id)) end
-          call('HSET', run(heir), 'first', first)
-          call('HSET', run(first), 'latest', heir)
+          call('HSET', run(heir), $run.first, first)
+          call('HSET', run(first), $run.latest, heir)
           for _, event in ipairs(events) do write(heir, event[1], event[2]) end
         end
         local function takeOver(heir, takeover)
           local id = takeover.original
-          local known = record(run(id), 'jobs', 'status')
+          local known = record(run(id), $run.jobs, $run.status)
           if not known.status or known.status == 'completed' then return end
-          call('HSET', run(id), 'fork', heir)
+          call('HSET', run(id), $run.fork, heir)
           if not takeover.lastData then
             if over[known.status] then move(id, known.status, known.status) else stop(id, takeover.cancellation) end
             return
@@ -102,13 +102,13 @@ enum RunChain {
           for _, child in ipairs(call('SMEMBERS', children(id))) do stop(child, takeover.cancellation) end
           if known.status == 'queued' then dropJob(id) end
           -- A worker may have taken the job.
-          call('HSET', run(id), 'job', '')
+          call('HSET', run(id), $run.job, '')
           closeQuestions(id, takeover.questions)
           write(id, 'finished', takeover.lastData)
           dropNote(id)
           if takeover.owes[1] then owe(id, takeover.owes) end
           if over[known.status] then return move(id, known.status, known.status) end
-          if not takeover.events then report(id, field(run(id), 'entries'), 'cancelled', takeover.lastData) end
+          if not takeover.events then report(id, field(run(id), $run.entries), 'cancelled', takeover.lastData) end
           finish(id, takeover.events and 'completed' or 'cancelled', '', -1)
         end
 

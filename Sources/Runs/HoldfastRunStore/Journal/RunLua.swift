@@ -59,26 +59,26 @@ package enum RunLua {
             local micros = string.format('%d%06d', SEC, USEC)
             local over = { completed = true, stopped = true, failed = true, cancelled = true }
             \(RunKey.lua)
-            local function journal(id) return P .. ':hf:journal:' .. id end
-            local function children(id) return P .. ':hf:children:' .. id end
-            local function files(id) return P .. ':hf:files:' .. id end
-            local function stream(id) return P .. ':hf:stream:' .. id end
-            local function routes(home) return P .. ':hf:routes:' .. home end
+            local function journal(id) return $runKey.journal(id) end
+            local function children(id) return $runKey.children(id) end
+            local function files(id) return $runKey.files(id) end
+            local function stream(id) return $runKey.stream(id) end
+            local function routes(home) return $runKey.routes(home) end
             local function decode(text) return text and text ~= '' and cjson.decode(text) or {} end
-            local function thread(name) return P .. ':hf:thread:' .. name end
-            local function line(name) return P .. ':hf:line:' .. name end
+            local function thread(name) return $runKey.thread(name) end
+            local function line(name) return $runKey.line(name) end
             local function live(id)
               if id == '' then return nil end
-              local status = field(run(id), 'status')
+              local status = field(run(id), $run.status)
               return status ~= '' and not over[status] and id or nil
             end
             -- A user without the channel is refused, and that must not end a script in the middle.
-            local function tell(id) redis.pcall(KEYS[1] and 'SPUBLISH' or 'PUBLISH', P .. ':hf:watch:' .. id, '') end
+            local function tell(id) redis.pcall($isCluster and 'SPUBLISH' or 'PUBLISH', $runKey.watch(id), '') end
             local function move(id, status, old, ...)
-              old = old or field(run(id), 'status')
-              if old ~= '' then call('ZREM', P .. ':hf:runs:' .. old, id) end
-              call('HSET', run(id), 'status', status, 'updated', int(MS), ...)
-              call('ZADD', P .. ':hf:runs:' .. status, int(MS), id)
+              old = old or field(run(id), $run.status)
+              if old ~= '' then call('ZREM', $runKey.runs(old), id) end
+              call('HSET', run(id), $run.status, status, $run.updated, int(MS), ...)
+              call('ZADD', $runKey.runs(status), int(MS), id)
             end
 
             """
@@ -87,18 +87,19 @@ package enum RunLua {
         Lua.jobBasics.source + Lua.spawn.source + Lua.takeTurn.source + Lua.notify.source + """
             \(RunChain.lua)
             local function write(id, kind, data)
-              local number = call('HINCRBY', run(id), 'entries', 1)
+              local number = call('HINCRBY', run(id), $run.entries, 1)
               call('XADD', journal(id), int(number) .. '-0', 'kind', kind, 'at', micros, 'data', data)
               tell(id)
             end
             \(OwnerScripts.keeperLua)
             local unpark
             local function activate(id, taker, queue)
-              local known = record(run(id), 'home', 'stem', 'trace', 'activations', 'agent', 'status', 'stop',
-                'awaited', 'keeper', 'parked')
+              local known = record(run(id), $run.home, $run.stem, $run.trace, $run.activations, $run.agent,
+                $run.status, $run.stop,
+                $run.awaited, $run.keeper, $run.parked)
               -- Only the result of an attempt shows that an outage is over.
               if known.parked and decode(known.parked)[1] ~= 'outage' then unpark(id, known.parked) end
-              if known.keeper then call('HDEL', run(id), 'keeper') end
+              if known.keeper then call('HDEL', run(id), $run.keeper) end
               local isUrgent = known.stop and call('EXISTS', $key.full) == 1
               local keeper = not taker and not queue and not isUrgent and known.keeper
               keeper = keeper and isKept(known.home, keeper) and keeper
@@ -136,7 +137,7 @@ package enum RunLua {
             end
             local function jobState(id) return field($key.job(field)(run(id), 'job'), $field.status) end
             local function dropJob(id)
-              local known = record(run(id), 'job', 'queue')
+              local known = record(run(id), $run.job, $run.queue)
               for _, registry in ipairs({ 'scheduled', 'failed', 'canceled' }) do
                 call('ZREM', P .. ':' .. registry .. ':' .. known.queue, known.job)
               end
@@ -149,21 +150,21 @@ package enum RunLua {
             end
             local function closeQuestions(id, places)
               for place in string.gmatch(places, '%S+') do
-                call('HSET', run(id), 'ask:' .. place, 'closed')
-                call('ZREM', P .. ':hf:approvals', id .. ':' .. place)
+                call('HSET', run(id), $runFamily.ask .. place, 'closed')
+                call('ZREM', $runKey.approvals, id .. ':' .. place)
               end
             end
             \(WakeCauses.lua)
             local function wake(id, cause)
-              local status = field(run(id), 'status')
+              local status = field(run(id), $run.status)
               if status == '' or over[status] then return end
-              local number = call('HINCRBY', run(id), 'wakes', 1)
+              local number = call('HINCRBY', run(id), $run.wakes, 1)
               if cause then noteCause(id, number, cause) end
               if status == 'waiting' then return activate(id) end
               if status == 'pending' then return end
               local state = jobState(id)
               -- The job may wait for a worker that knows the agent, but any worker can end a cancelled run.
-              local known = record(run(id), 'stop', 'queue', 'home')
+              local known = record(run(id), $run.stop, $run.queue, $run.home)
               local isLate = known.stop and (state == 'scheduled' or state == 'queued'
                 and (known.queue ~= known.home or call('EXISTS', $key.full) == 1))
               if isLate or state == '' or state == 'canceled' or state == 'stopped' or state == 'failed' then
@@ -174,10 +175,10 @@ package enum RunLua {
               local least, seen = {}, {}
               while not seen[parent] and live(parent) do
                 seen[parent] = true
-                local known = record(run(parent), 'parent', 'summary', 'below')
+                local known = record(run(parent), $run.parent, $run.summary, $run.below)
                 local below = decode(known.below)
                 for name, amount in pairs(used) do below[name] = (below[name] or 0) + amount end
-                if next(used) then call('HSET', run(parent), 'below', cjson.encode(below)) end
+                if next(used) then call('HSET', run(parent), $run.below, cjson.encode(below)) end
                 for name, left in pairs(decode(known.summary).left or {}) do
                   if type(left) == 'number' then
                     least[name] = math.min(least[name] or left, left - (below[name] or 0))
@@ -193,10 +194,10 @@ package enum RunLua {
               end
             end
             local function alarm(id, due)
-              local known = record(run(id), 'home', 'stem', 'entries', 'alarm')
+              local known = record(run(id), $run.home, $run.stem, $run.entries, $run.alarm)
               disarm(known.home, known.alarm)
               local job = known.stem .. '-t' .. known.entries
-              call('HSET', run(id), 'alarm', job)
+              call('HSET', run(id), $run.alarm, job)
               -- Every worker also serves the callbacks of its queue, and so does a process that waits for its run.
               spawn(known.home .. '.callbacks', job, '\(RunScripts.alarmFunction)', { run = id, alarm = job },
                 'wakes agent run ' .. id, '60', '10', '[5]', '0', due)
@@ -205,22 +206,22 @@ package enum RunLua {
             \(ParkingScripts.lua)
             local function report(id, number, kind, data, place)
               local owner = id
-              local url = field(run(id), 'webhook')
+              local url = field(run(id), $run.webhook)
               -- Whoever started a run also learns that a run needs a person which this run has started.
               for _ = 1, place and 16 or 0 do
                 if url ~= '' then break end
-                owner = field(run(owner), 'parent')
-                url = owner ~= '' and field(run(owner), 'webhook') or ''
+                owner = field(run(owner), $run.parent)
+                url = owner ~= '' and field(run(owner), $run.webhook) or ''
               end
               if url == '' then return end
-              local about = '{"run":' .. cjson.encode(id) .. ',"agent":' .. cjson.encode(field(run(id), 'agent'))
+              local about = '{"run":' .. cjson.encode(id) .. ',"agent":' .. cjson.encode(field(run(id), $run.agent))
                 .. ',"number":' .. int(number)
               if place then about = about .. ',"approval":' .. cjson.encode(id .. ':' .. place) end
-              notify(url, field(run(id), 'stem') .. '-w' .. int(number), 'run.' .. kind,
+              notify(url, field(run(id), $run.stem) .. '-w' .. int(number), 'run.' .. kind,
                 about .. ',' .. string.sub(data, 2), 'webhook: ' .. id .. ' ' .. kind)
             end
             local function forget(id, status)
-              call('ZREM', P .. ':hf:runs:' .. status, id)
+              call('ZREM', $runKey.runs(status), id)
               call('DEL', run(id), journal(id), files(id), stream(id), sentKeys(id))
             end
             \(RunStore.remoteLua)
@@ -233,22 +234,24 @@ package enum RunLua {
             \(RunRetention.lua)
             \(UnfinishedScripts.lua)
             local function finish(id, status, memory, most, rule)
-              local known = record(run(id), 'thread', 'parent', 'keep', 'forget', 'waiters', 'slots', 'gate',
-                'secrets', 'files', 'retains', 'streams', 'status', 'home', 'alarm', 'first', 'latest', 'held',
-                'parked')
+              local known = record(run(id), $run.thread, $run.parent, $run.keep, $run.forget, $run.waiters,
+                $run.slots, $run.gate,
+                $run.secrets, $run.files, $run.retains, $run.streams, $run.status, $run.home, $run.alarm, $run.first,
+                $run.latest, $run.held,
+                $run.parked)
               if known.parked then unpark(id, known.parked) end
-              if known.held then call('SREM', P .. ':hf:controls:held', id) end
+              if known.held then call('SREM', $runKey.controlsHeld, id) end
               disarm(known.home, known.alarm)
               move(id, status, known.status)
               if known.slots or known.gate then vacate(id) end
               -- Other runs may be resumed, and then need their secrets.
-              if known.secrets and status == 'completed' then call('HDEL', run(id), 'secrets') end
-              local keep, index = tonumber(known.keep), P .. ':hf:runs:' .. status
+              if known.secrets and status == 'completed' then call('HDEL', run(id), $run.secrets) end
+              local keep, index = tonumber(known.keep), $runKey.runs(status)
               -- The first run of a chain leads to the newest one, and so expires only with that.
               if known.latest then keep, rule = -1, nil end
               -- The archive's age replaces the usual retention, so nothing expires while the archive is away.
               local isUsual = keep == \(AgentRuns.usualRetention.wholeSeconds) and not rule
-              if isUsual and call('HEXISTS', P .. ':hf:archive', 'id') == 1 then keep = -1 end
+              if isUsual and call('HEXISTS', $runKey.archive, 'id') == 1 then keep = -1 end
               if keep >= 0 then
                 call('EXPIRE', run(id), int(keep))
                 call('EXPIRE', journal(id), int(keep))
@@ -264,14 +267,14 @@ package enum RunLua {
                 for _, one in ipairs(call('ZRANGE', index, 0, surplus - 1)) do
                   if not spare(one, status) then
                     forget(one, status)
-                    call('ZADD', P .. ':hf:checkpoints:due', 'XX', 0, one)
+                    call('ZADD', $runKey.checkpointsDue, 'XX', 0, one)
                   end
                 end
               end
               if known.retains and status == 'completed' then retainChildren(id) end
-              local above = rule and known.parent ~= '' and field(run(known.parent), 'status') or ''
+              local above = rule and known.parent ~= '' and field(run(known.parent), $run.status) or ''
               if above ~= '' and above ~= 'completed' then
-                call('HSET', run(known.parent), 'retains', '1', 'retain:' .. id, rule)
+                call('HSET', run(known.parent), $run.retains, '1', $runFamily.retain .. id, rule)
               elseif rule then
                 local age = retain(id, status, rule)
                 if age >= 0 then keep = age end
@@ -283,7 +286,7 @@ package enum RunLua {
                 if field(thread(name), 'active') == id then
                   call('HDEL', thread(name), 'active')
                   local after = call('LPOP', line(name))
-                  while after and field(run(after), 'status') ~= 'pending' do after = call('LPOP', line(name)) end
+                  while after and field(run(after), $run.status) ~= 'pending' do after = call('LPOP', line(name)) end
                   if after then
                     call('HSET', thread(name), 'active', after)
                     activate(after)
@@ -310,10 +313,10 @@ package enum RunLua {
               while tree[at] do
                 local one = tree[at]
                 at = at + 1
-                if live(one) and call('HSETNX', run(one), 'stop', '1') == 1 then
+                if live(one) and call('HSETNX', run(one), $run.stop, '1') == 1 then
                   write(one, 'cancelled', data)
                   tell('stop:' .. one)
-                  for job in string.gmatch(field(run(one), 'jobs'), '%S+') do cancelJob(job, false) end
+                  for job in string.gmatch(field(run(one), $run.jobs), '%S+') do cancelJob(job, false) end
                   for _, child in ipairs(call('SMEMBERS', children(one))) do tree[#tree + 1] = child end
                 end
                 wake(one)

@@ -22,8 +22,14 @@ extension RunScripts {
 }
 
 extension RedisScript {
-    /// A script of runs. It names the keys and the fields of jobs as the scripts of jobs do.
-    package convenience init(ofRuns name: String, file: String = #fileID, line: Int = #line, _ code: String) {
-        self.init(name: name, names: Lua.names, file: file, line: line, "\(code)")
+    /// A script of runs. It may use the names of ``RunStoreKey``, and those of the scripts of jobs.
+    /// - Parameter parameters: The names of the arguments behind the prefix, separated by spaces, for `$arg.name`.
+    package convenience init(
+        ofRuns name: String, parameters: String = "", contract: String = "", file: String = #fileID, line: Int = #line,
+        _ code: String
+    ) {
+        let arguments = LuaNames.list("arg", of: "ARGV", from: 2, parameters.split(separator: " ").map(String.init))
+        let names = Lua.names + RunStoreKey.luaNames + arguments
+        self.init(name: name, names: names, contract: contract, file: file, line: line, "\(code)")
     }
 }

@@ -4,60 +4,51 @@ import HoldfastRedis
 
 extension RunScripts {
     enum Create: String, ScriptParameter {
-        case id, agent
-        /// That of the request.
-        case digest
-        /// The beginning of the ids of the run's jobs.
-        case stem
-        /// The execution that takes the run at once, or ''.
-        case execution
-        /// The queue of its workers.
-        case home
-        /// The seconds for which the run is kept after its end, or -1.
-        case keep
-        /// The name of its thread, or ''.
-        case name
-        /// An `AgentRuns.ThreadPolicy`.
-        case policy
-        /// Each is '' if the run has none. The trace has the form that jobs store, and the secrets are JSON.
-        case parent, trace, webhook, secrets
-        /// 1 if a call of the parent starts the run, else 0.
-        case isOfCall
-        /// The data of the first entry, and of the entry that cancels the thread's active run.
-        case firstEntry, cancellation
-        /// The token of an ``IDReservation``, or ''.
-        case reservation
-        /// `drawn` at random here, `generated` by a client, or `chosen` by the caller.
-        case idOrigin
-        /// Those of the request, separated by spaces.
-        case eventKeys
-        /// The ``Takeover`` of a fork as JSON, or ''.
-        case takeover
-        /// The seconds until the deadline of the request, or ''.
-        case deadline
+        case id, agent, digest, stem, execution, home, keep, name, policy, parent, trace, webhook, secrets
+        case isOfCall, firstEntry, cancellation, reservation, idOrigin, eventKeys, takeover, deadline
     }
 
-    /// Starts a run, unless its id is in use.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; ``Create``; then the digest and the bytes of each attachment.
-    /// - Returns: `{'created'}`, with the id of an active run that it has cancelled;
-    ///   `{'taken', queue, job, record, first entry}` the execution has the new run;
-    ///   `{'exists', status}` the same request has started the run before; `{'other'}` the id
-    ///   belongs to another request; `{'busy', id}` the thread has this active run; `{'orphan'}` the parent is ending;
-    ///   `{'limit'}` the runs above may start no more runs; `{'changed'}` the run to take over has gone on.
-    /// Atomic: two requests at the same time start one run, a thread never has two active runs, and a cancellation of
-    /// the parent either reaches the run or refuses it. A fork starts only as its unfinished original ends.
     static let create = RedisScript(
         ofRuns: "agent.create",
+        contract: """
+            Starts a run, unless its id is in use.
+
+            - ARGV: prefix; `Create`; then the digest and the bytes of each attachment.
+            - `Create`:
+              - id, agent.
+              - digest: that of the request.
+              - stem: the beginning of the ids of the run's jobs.
+              - execution: the execution that takes the run at once, or ''.
+              - home: the queue of its workers.
+              - keep: the seconds for which the run is kept after its end, or -1.
+              - name: the name of its thread, or ''.
+              - policy: an `AgentRuns.ThreadPolicy`.
+              - parent, trace, webhook, secrets: each is '' if the run has none. The trace has the form that jobs store,
+                and the secrets are JSON.
+              - isOfCall: 1 if a call of the parent starts the run, else 0.
+              - firstEntry, cancellation: the data of the first entry, and of the entry that cancels the thread's active
+                run.
+              - reservation: the token of an `IDReservation`, or ''.
+              - idOrigin: `drawn` at random here, `generated` by a client, or `chosen` by the caller.
+              - eventKeys: those of the request, separated by spaces.
+              - takeover: the `Takeover` of a fork as JSON, or ''.
+              - deadline: the seconds until the deadline of the request, or ''.
+            - Returns: `{'created'}`, with the id of an active run that it has cancelled; `{'taken', queue, job, record,
+              first entry}` the execution has the new run; `{'exists', status}` the same request has started the run
+              before; `{'other'}` the id belongs to another request; `{'busy', id}` the thread has this active run;
+              `{'orphan'}` the parent is ending; `{'limit'}` the runs above may start no more runs; `{'changed'}` the
+              run to take over has gone on.
+            Atomic: two requests at the same time start one run, a thread never has two active runs, and a cancellation
+            of the parent either reaches the run or refuses it. A fork starts only as its unfinished original ends.
+            """,
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + RunLua.stop + RunChain.takeoverLua
             + RunStore.attachmentLua + """
                 \(Create.lua)
-                local known = record(run(id), 'digest', 'status')
+                local known = record(run(id), $run.digest, $run.status)
                 takeover = takeover ~= '' and cjson.decode(takeover)
                 local token = reservation ~= '' and reservation
                 -- Children stay in the store while their parent is live, so only a parent that has ended may miss one.
-                local isNew = idOrigin == 'drawn' or isOfCall == '1' and field(run(parent), 'reopened') == ''
+                local isNew = idOrigin == 'drawn' or isOfCall == '1' and field(run(parent), $run.reopened) == ''
                 local question = not known.digest and not isNew and missing('run', id)
                   or not known.digest and name ~= '' and missing('thread', name)
                   or not known.digest and takeover and missing('run', takeover.original)
@@ -71,15 +62,17 @@ extension RunScripts {
                 if takeover and active == takeover.original then active = nil end
                 if active and policy == 'reject' then return { 'busy', active } end
                 if isOfCall == '1' then
-                  if over[field(run(parent), 'status')] or field(run(parent), 'stop') ~= '' then return { 'orphan' } end
+                  if over[field(run(parent), $run.status)] or field(run(parent), $run.stop) ~= '' then
+                    return { 'orphan' }
+                  end
                   if (charge(parent, {}).runs or 1) < 1 then return { 'limit' } end
                   charge(parent, { runs = 1 })
                 end
                 if parent ~= '' then call('SADD', children(parent), id) end
-                call('HSET', run(id), 'digest', digest, 'stem', stem, 'queue', home, 'home', home,
-                  'keep', keep, 'thread', name, 'parent', parent, 'agent', agent, 'created', micros,
-                  'trace', trace, 'webhook', webhook, '\(EarlierRelease.absentField)', '1')
-                if secrets ~= '' then call('HSET', run(id), 'secrets', secrets) end
+                call('HSET', run(id), $run.digest, digest, $run.stem, stem, $run.queue, home, $run.home, home,
+                  $run.keep, keep, $run.thread, name, $run.parent, parent, $run.agent, agent, $run.created, micros,
+                  $run.trace, trace, $run.webhook, webhook, '\(EarlierRelease.absentField)', '1')
+                if secrets ~= '' then call('HSET', run(id), $run.secrets, secrets) end
                 -- An earlier release deletes a run without its stream.
                 call('DEL', stream(id), absence('run', id))
                 if name ~= '' then touch('thread', name) end
@@ -88,7 +81,7 @@ extension RunScripts {
                 write(id, 'created', firstEntry)
                 -- The reply has only the first entry, so the caller must take such a fork in another call.
                 local taker = not (takeover and takeover.events) and execution ~= '' and execution
-                if taker and name ~= '' and idOrigin ~= 'chosen' then call('HSET', run(id), 'unnamed', '1') end
+                if taker and name ~= '' and idOrigin ~= 'chosen' then call('HSET', run(id), $run.unnamed, '1') end
                 -- No worker may get to the run in time. A caller that waits for it keeps the deadline itself.
                 if deadline ~= '' and not taker then alarm(id, NOW + deadline) end
                 if not active and name ~= '' then
@@ -111,7 +104,7 @@ extension RunScripts {
                   for _, one in ipairs(earlier) do
                     -- The thread already remembers a resumed run, as it was at its last end. That must not stay.
                     if policy == 'replace' and live(one) and field(thread(name), 'last') ~= one then
-                      call('HSET', run(one), 'forget', '1')
+                      call('HSET', run(one), $run.forget, '1')
                     end
                     stop(one, cancellation)
                   end

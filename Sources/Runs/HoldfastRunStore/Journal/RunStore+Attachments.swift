@@ -12,10 +12,12 @@ extension RunStore {
         local function attach(id, from)
           for at = from, #ARGV, 2 do
             if call('HEXISTS', files(id), ARGV[at]) == 0 then
-              if (tonumber(field(run(id), 'files')) or 0) + #ARGV[at + 1] > \(mostAttachmentBytes) then return false end
-              call('HINCRBY', run(id), 'files', #ARGV[at + 1])
+              if (tonumber(field(run(id), $run.files)) or 0) + #ARGV[at + 1] > \(mostAttachmentBytes) then
+                return false
+              end
+              call('HINCRBY', run(id), $run.files, #ARGV[at + 1])
               call('HSET', files(id), ARGV[at], ARGV[at + 1])
-              local name = field(run(id), 'thread')
+              local name = field(run(id), $run.thread)
               if name ~= '' then call('HSET', thread(name), 'file:' .. ARGV[at], id) end
             end
           end
@@ -24,16 +26,17 @@ extension RunStore {
 
         """
 
-    /// Stores attachments of a run.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; then the digest and the bytes of each attachment.
-    /// - Returns: 1, or 0 if they do not fit, or if the run has ended.
-    /// Atomic: a run that was erased gets no file.
     static let attachScript: RedisScript = RedisScript(
-        ofRuns: "agent.files",
+        ofRuns: "agent.files", parameters: "id",
+        contract: """
+            Stores attachments of a run.
+
+            - ARGV: prefix; id; then the digest and the bytes of each attachment.
+            - Returns: 1, or 0 if they do not fit, or if the run has ended.
+            Atomic: a run that was erased gets no file.
+            """,
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + attachmentLua + """
-            return live(ARGV[2]) and attach(ARGV[2], 3) and 1 or 0
+            return live($arg.id) and attach($arg.id, $#arg.rest) and 1 or 0
             """)
 
     /// Stores the attachments in a tool's result.

@@ -3,26 +3,27 @@ import HoldfastRedis
 
 /// Looks up the open writes of other runs.
 extension RunStore {
-    /// Lets the end of a run's next call wake another run, which waits for that call's claim.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; the queue, the job and the execution that made the claim; the run that waits, or ''; the
-    ///   queue of its workers if it is in another partition, else ''.
-    /// - Returns: 1 if that execution still has the run, else 0.
-    /// Atomic: the end of the call either wakes the other run, or is in the journal when this script returns.
     static let awaitClaimScript: RedisScript = RedisScript(
-        ofRuns: "agent.await_claim",
+        ofRuns: "agent.await_claim", parameters: "id queue job execution waiter waitersQueue",
+        contract: """
+            Lets the end of a run's next call wake another run, which waits for that call's claim.
+
+            - ARGV: prefix; id; the queue, the job and the execution that made the claim; the run that waits, or ''; the
+              queue of its workers if it is in another partition, else ''.
+            - Returns: 1 if that execution still has the run, else 0.
+            Atomic: the end of the call either wakes the other run, or is in the journal when this script returns.
+            """,
         RunLua.prelude + """
-            local id = ARGV[2]
+            local id = $arg.id
             if not live(id) then return 0 end
-            local known = record(run(id), 'status', 'job', 'blocked')
-            if ARGV[6] ~= '' then
+            local known = record(run(id), $run.status, $run.job, $run.blocked)
+            if $arg.waiter ~= '' then
               local blocked = decode(known.blocked)
-              blocked[ARGV[6]] = ARGV[7] == '' or ARGV[7]
-              call('HSET', run(id), 'blocked', cjson.encode(blocked))
+              blocked[$arg.waiter] = $arg.waitersQueue == '' or $arg.waitersQueue
+              call('HSET', run(id), $run.blocked, cjson.encode(blocked))
             end
-            local isOwner = known.status == 'running' and known.job == ARGV[4]
-              and call('ZSCORE', $key.wip(ARGV[3]), ARGV[4] .. ':' .. ARGV[5])
+            local isOwner = known.status == 'running' and known.job == $arg.job
+              and call('ZSCORE', $key.wip($arg.queue), $arg.job .. ':' .. $arg.execution)
             return isOwner and 1 or 0
             """)
 

@@ -9,7 +9,7 @@ extension RunStore {
         if let first {
             try await restore(first)
             keys.formUnion(try await sentFields(of: first).keys)
-            let later: RedisReply = try await send(RedisCommand("ZRANGE", RedisArgument(key("sent", first)), 0, "-1"))
+            let later: RedisReply = try await send(RedisCommand("ZRANGE", RedisArgument(key(.sent, first)), 0, "-1"))
             keys.formUnion((later.array ?? []).compactMap(\.text))
         }
         // Earlier releases stored 1 in place of the entry's number, so such a key may belong to any of these events.

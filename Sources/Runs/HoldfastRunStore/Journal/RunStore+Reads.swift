@@ -48,7 +48,7 @@ extension RunStore {
             RedisArgument($0)
         }
         let reply: RedisReply = try await send(
-            RedisCommand("HMGET", arguments: [RedisArgument(key("thread", thread))] + fields))
+            RedisCommand("HMGET", arguments: [RedisArgument(key(.thread, thread))] + fields))
         var found: ReadSet.Reads = [:]
         let forgotten: String = "," + (reply.array?.last?.text ?? "")
         for (key, stored) in zip(keys, reply.array ?? []) {
@@ -110,7 +110,7 @@ extension RunStore {
         var reads: ReadSet.Reads = table.reads.detached
         guard let thread else { return ReadSet(reads) }
         let fields: [String]? = try await read(.thread, thread) { () async throws(RunError) -> [String]? in
-            let reply: RedisReply = try await send(RedisCommand("HKEYS", RedisArgument(key("thread", thread))))
+            let reply: RedisReply = try await send(RedisCommand("HKEYS", RedisArgument(key(.thread, thread))))
             return reply.array?.isEmpty == false ? reply.array?.compactMap(\.text) : nil
         } archived: {
             Array($0.fields.keys)

@@ -21,7 +21,7 @@ extension RunStore {
         var next: Int = 0
         while next < ids.count {
             let children: RedisReply = try await send(
-                RedisCommand("SMEMBERS", RedisArgument(key("children", ids[next]))))
+                RedisCommand("SMEMBERS", RedisArgument(key(.children, ids[next]))))
             next += 1
             for child in (children.array ?? []).compactMap(\.text) {
                 // A child that was started with other secrets keeps them.
@@ -35,22 +35,23 @@ extension RunStore {
         _ = try await write(Self.renewScript) { [$0.secrets(secrets)] + runs }
     }
 
-    /// Sets the secrets of runs that have not completed.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the secrets; the id of a run; then the ids of live runs below it.
-    /// - Returns: nothing.
-    /// Atomic: a run that has just completed keeps no secrets.
     static let renewScript: RedisScript = RedisScript(
-        ofRuns: "agent.secrets",
+        ofRuns: "agent.secrets", parameters: "secrets id",
+        contract: """
+            Sets the secrets of runs that have not completed.
+
+            - ARGV: prefix; the secrets; the id of a run; then the ids of live runs below it.
+            - Returns: nothing.
+            Atomic: a run that has just completed keeps no secrets.
+            """,
         ArchiveGate.lua + StoreCipher.guardLua() + RunLua.prelude + """
-            local question = missing('run', ARGV[3])
+            local question = missing('run', $arg.id)
             if question then return question end
-            for at = 3, #ARGV do
-              local status = field(run(ARGV[at]), 'status')
+            for at = $#arg.id, #ARGV do
+              local status = field(run(ARGV[at]), $run.status)
               if status ~= '' and status ~= 'completed' then
-                call('HSET', run(ARGV[at]), 'secrets', ARGV[2])
-                call('HDEL', run(ARGV[at]), 'secrets_expired')
+                call('HSET', run(ARGV[at]), $run.secrets, $arg.secrets)
+                call('HDEL', run(ARGV[at]), $run.secretsExpired)
               end
             end
             """)

@@ -49,7 +49,7 @@ package struct RunStore: Sendable {
         return try await read(.run, run, [selection]) { () async throws(RunError) -> [RedisReply]? in
             let reply = try await send(
                 RedisCommand(
-                    "XRANGE", RedisArgument(key("journal", run)), RedisArgument("(\(last)-0"), "+", "COUNT",
+                    "XRANGE", RedisArgument(key(.journal, run)), RedisArgument("(\(last)-0"), "+", "COUNT",
                     RedisArgument(count)))
             return reply.array?.isEmpty == false ? reply.array : nil
         } archived: { item throws(RunError) in
@@ -77,7 +77,7 @@ package struct RunStore: Sendable {
         var (tree, level): (Set<String>, [String]) = ([run], [run])
         while !level.isEmpty {
             let commands: [RedisCommand] = level.map {
-                RedisCommand("SMEMBERS", RedisArgument(key("children", $0))).idempotent
+                RedisCommand("SMEMBERS", RedisArgument(key(.children, $0))).idempotent
             }
             let replies: [Result<RedisReply, RedisError>]
             do { replies = try await client.pipeline(commands) } catch { throw .store(error) }
@@ -93,7 +93,7 @@ package struct RunStore: Sendable {
 
     /// The number of a run's children that have not ended.
     package func childCount(of run: String) async throws(RunError) -> Int {
-        Int(try await send(RedisCommand("SCARD", RedisArgument(key("children", run)))).integer ?? 0)
+        Int(try await send(RedisCommand("SCARD", RedisArgument(key(.children, run)))).integer ?? 0)
     }
 
     /// Those of the `candidates` that are in the ``tree(of:)`` of a run. It searches from the side that has fewer runs.
@@ -113,7 +113,7 @@ package struct RunStore: Sendable {
 
     /// The name of a key.
     /// - Parameter kind: One of the kinds that ``RunScripts`` lists.
-    package func key(_ kind: String, _ name: String) -> String { "\(keys.prefix):hf:\(kind):\(name)" }
+    package func key(_ kind: RunStoreKey, _ name: String) -> String { "\(keys.prefix):hf:\(kind.rawValue):\(name)" }
 
     package func recordKey(_ run: String) -> String { keys.prefix + RunKey.infix + run }
 

@@ -11,7 +11,7 @@ package enum WakeCauses {
     static let lua: String = """
         local function noteCause(id, number, child)
           if child == '' and call('EXISTS', children(id)) == 0 then return end
-          call('HSET', run(id), 'woke:' .. int(number % \(most)), int(number) .. ' ' .. child)
+          call('HSET', run(id), $runFamily.woke .. int(number % \(most)), int(number) .. ' ' .. child)
         end
         """
 

@@ -18,12 +18,12 @@ enum RateLine {
     /// - `depart(reply)`: takes the run out of the line, and adds the runs that sleep too long to the reply.
     private static let lua: String =
         RunLua.prelude + """
-            local name, id = ARGV[2], ARGV[3]
-            local passed, waiting = P .. ':hf:rate:' .. name, P .. ':hf:rate-line:' .. name
-            local dues, plan = P .. ':hf:rate-due:' .. name, P .. ':hf:rate-plan:' .. name
-            local own = P .. ':hf:rate-place:' .. redis.sha1hex(name .. '\\n' .. id)
-            local limit = tonumber(ARGV[4] or call('HGET', plan, 'limit') or 1)
-            local window = tonumber(ARGV[5] or call('HGET', plan, 'window') or 0)
+            local name, id = $arg.name, $arg.id
+            local passed, waiting = $runKey.rate(name), $runKey.rateLine(name)
+            local dues, plan = $runKey.rateDue(name), $runKey.ratePlan(name)
+            local own = $runKey.ratePlace(redis.sha1hex(name .. '\\n' .. id))
+            local limit = tonumber($arg.requests or call('HGET', plan, 'limit') or 1)
+            local window = tonumber($arg.window or call('HGET', plan, 'window') or 0)
             local function turn(rank)
               local used = call('ZCARD', passed)
               local rounds = math.max(0, math.floor((used + rank - math.max(used, limit)) / limit) + 1)
@@ -48,22 +48,23 @@ enum RateLine {
 
             """
 
-    /// Counts a request, or gives the run a place in the line.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; name; id; requests; the window in ms; a text that no other request has; the customer.
-    /// - Returns: 0, or the ms until the run's turn; then the runs that must be woken.
-    /// Atomic: no window has more requests, and a new run does not take the turn of one that waits.
     static let reserve: RedisScript = RedisScript(
-        ofRuns: "agent.rate",
+        ofRuns: "agent.rate", parameters: "name id requests window nonce customer",
+        contract: """
+            Counts a request, or gives the run a place in the line.
+
+            - ARGV: prefix; name; id; requests; the window in ms; a text that no other request has; the customer.
+            - Returns: 0, or the ms until the run's turn; then the runs that must be woken.
+            Atomic: no window has more requests, and a new run does not take the turn of one that waits.
+            """,
         lua + """
-            if call('ZSCORE', passed, ARGV[6]) then return { 0 } end
+            if call('ZSCORE', passed, $arg.nonce) then return { 0 } end
             call('ZREMRANGEBYSCORE', passed, '-inf', int(MS - window))
             for _, late in ipairs(call('ZRANGEBYSCORE', dues, '-inf', int(MS - 5000), 'LIMIT', 0, 100)) do
               call('ZREM', waiting, late)
               call('ZREM', dues, late)
             end
-            local place, customer = call('GET', own), 'last:' .. ARGV[7]
+            local place, customer = call('GET', own), 'last:' .. $arg.customer
             if not place then
               local head = call('ZRANGE', waiting, 0, 0, 'WITHSCORES')[2] or MS
               place = int(math.max(head, call('HGET', plan, customer) or 0) + 1)
@@ -72,12 +73,12 @@ enum RateLine {
             call('ZADD', waiting, place, id)
             local due = turn(call('ZRANK', waiting, id))
             if due <= MS then
-              call('ZADD', passed, int(MS), ARGV[6])
+              call('ZADD', passed, int(MS), $arg.nonce)
               call('PEXPIRE', passed, int(window))
               return depart({ 0 })
             end
             call('ZADD', dues, int(due), id)
-            call('HSET', plan, 'limit', ARGV[4], 'window', ARGV[5])
+            call('HSET', plan, 'limit', $arg.requests, 'window', $arg.window)
             -- A run that comes back an hour late goes to the end of the line.
             call('SET', own, place, 'PX', int(due - MS + 3600000))
             local last = call('ZRANGE', dues, -1, -1, 'WITHSCORES')[2]
@@ -85,13 +86,16 @@ enum RateLine {
             return { due - MS }
             """)
 
-    /// Takes a run out of the line.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; name; id.
-    /// - Returns: 0; then the runs that must be woken.
-    /// Atomic: the runs behind it move up.
-    static let leave: RedisScript = RedisScript(ofRuns: "agent.rate.leave", lua + "return depart({ 0 })")
+    static let leave: RedisScript = RedisScript(
+        ofRuns: "agent.rate.leave", parameters: "name id requests window",
+        contract: """
+            Takes a run out of the line.
+
+            - ARGV: prefix; name; id.
+            - Returns: 0; then the runs that must be woken.
+            Atomic: the runs behind it move up.
+            """,
+        lua + "return depart({ 0 })")
 }
 
 extension RunStore {

@@ -8,25 +8,25 @@ extension RunConcurrency {
     /// - `grant(gate, limit, except)`: gives free slots to the runs in the line, and wakes all of them but one.
     /// - `vacate(id)`: frees the slots of a run, and takes it out of its line. With ``SharedGates`` a job does that.
     static let lua: String = """
-        local function slots(gate) return P .. ':hf:slots:' .. gate end
-        local function slotline(gate) return P .. ':hf:slotline:' .. gate end
+        local function slots(gate) return $runKey.slots(gate) end
+        local function slotline(gate) return $runKey.slotline(gate) end
         local function grant(gate, limit, except)
           while call('SCARD', slots(gate)) < limit do
             local id = call('ZPOPMIN', slotline(gate))[1]
             if not id then return end
-            if live(id) and field(run(id), 'gate') == gate then
-              local held = decode(field(run(id), 'slots'))
+            if live(id) and field(run(id), $run.gate) == gate then
+              local held = decode(field(run(id), $run.slots))
               held[gate] = limit
               call('SADD', slots(gate), id)
-              call('HSET', run(id), 'slots', cjson.encode(held))
-              call('HDEL', run(id), 'gate')
+              call('HSET', run(id), $run.slots, cjson.encode(held))
+              call('HDEL', run(id), $run.gate)
               if id ~= except then wake(id) end
             end
           end
         end
         local function vacate(id)
-          local known = record(run(id), 'slots', 'gate', 'member', 'home')
-          call('HDEL', run(id), 'slots', 'gate', 'member')
+          local known = record(run(id), $run.slots, $run.gate, $run.member, $run.home)
+          call('HDEL', run(id), $run.slots, $run.gate, $run.member)
           if known.member then
             local job = 'vacate-' .. redis.sha1hex(known.member)
             spawn(known.home .. '.callbacks', job, '\(RunScripts.vacateFunction)',
@@ -45,45 +45,46 @@ extension RunConcurrency {
     /// Begins the scripts that admit a run. A job is repeated if its worker dies just after it has let the run wait, so
     /// the status cannot say whether the run needs slots.
     static let ownerLua: String = """
-        local id, queue, job, execution = unpack(ARGV, 2, 5)
-        local known = record(run(id), 'job', 'status', 'member', 'home', 'created')
+        local id, queue, job, execution = unpack(ARGV, $#arg.id, $#arg.execution)
+        local known = record(run(id), $run.job, $run.status, $run.member, $run.home, $run.created)
         \(RunScripts.ownerGuard)
         if not live(id) then return { 'lost' } end
         if known.status == 'waiting' then move(id, 'queued', 'waiting') end
 
         """
 
-    /// Takes a slot at each gate, in their order, or puts the run into the line of the first gate that is full. A slot
-    /// that was granted under a higher limit is given back if the gate has too many runs.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; queue, job and execution of the activation; then the name and the limit of each gate.
-    /// - Returns: the number of the full gate, from 1, or 0; `{'lost'}` the execution no longer has the run.
-    /// Atomic: a gate never has more runs than its limit, and a free slot is never left while runs wait for it.
     static let admit: RedisScript = RedisScript(
-        ofRuns: "agent.admit",
+        ofRuns: "agent.admit", parameters: "id queue job execution",
+        contract: """
+            Takes a slot at each gate, in their order, or puts the run into the line of the first gate that is full. A
+            slot that was granted under a higher limit is given back if the gate has too many runs.
+
+            - ARGV: prefix; id; queue, job and execution of the activation; then the name and the limit of each gate.
+            - Returns: the number of the full gate, from 1, or 0; `{'lost'}` the execution no longer has the run.
+            Atomic: a gate never has more runs than its limit, and a free slot is never left while runs wait for it.
+            """,
         OwnerScripts.lua + ownerLua + """
-            local held, isSurplus = decode(field(run(id), 'slots')), false
-            for at = 6, #ARGV, 2 do
+            local held, isSurplus = decode(field(run(id), $run.slots)), false
+            for at = $#arg.rest, #ARGV, 2 do
               local gate, limit = ARGV[at], tonumber(ARGV[at + 1])
               if held[gate] and held[gate] ~= limit then
                 held[gate] = limit
-                call('HSET', run(id), 'slots', cjson.encode(held))
+                call('HSET', run(id), $run.slots, cjson.encode(held))
                 isSurplus = isSurplus or call('SCARD', slots(gate)) > limit
                 grant(gate, limit, id)
-                held = decode(field(run(id), 'slots'))
+                held = decode(field(run(id), $run.slots))
               end
             end
             if isSurplus then vacate(id) end
-            for at = 6, #ARGV, 2 do
+            for at = $#arg.rest, #ARGV, 2 do
               local gate = ARGV[at]
               if call('SISMEMBER', slots(gate), id) == 0 then
                 -- A worker of an earlier release frees no slot, and neither does a caller that has died.
                 for _, other in ipairs(call('SRANDMEMBER', slots(gate), 3)) do
-                  local isIdle = field(run(other), 'status') == 'waiting' and field(run(other), 'gate') == ''
+                  local isIdle = field(run(other), $run.status) == 'waiting' and field(run(other), $run.gate) == ''
                   if isIdle or not live(other) or isAbandoned(other) then call('SREM', slots(gate), other) end
                 end
-                call('HSET', run(id), 'gate', gate)
+                call('HSET', run(id), $run.gate, gate)
                 call('ZADD', slotline(gate), known.created, id)
                 grant(gate, tonumber(ARGV[at + 1]), id)
                 if call('SISMEMBER', slots(gate), id) == 0 then

@@ -35,7 +35,7 @@ package enum OwnerScripts {
               return execution, ends and tonumber(ends) - NOW or 0
             end
             local function isAbandoned(id)
-              local known = record(run(id), 'status', 'updated', 'queue', 'job', 'home', 'agent')
+              local known = record(run(id), $run.status, $run.updated, $run.queue, $run.job, $run.home, $run.agent)
               return (known.status == 'queued' or known.status == 'running') and MS - known.updated > 5000
                 and select(2, owner(known.queue, known.job)) <= 0 and not isServed(known.home, known.agent)
             end
@@ -45,7 +45,7 @@ package enum OwnerScripts {
               call('LREM', $key.queue(queue), 1, job)
               call('ZREM', $key.scheduled(queue), job)
               call('DEL', hash)
-              if call('ZREM', P .. ':hf:attached', id) == 1 and string.find(queue, '^agents%-%x+$') then
+              if call('ZREM', $runKey.attached, id) == 1 and string.find(queue, '^agents%-%x+$') then
                 call('SREM', $key.queues, $key.queue(queue))
                 call('DEL', $key.queueWorkers(queue))
               end
@@ -53,47 +53,50 @@ package enum OwnerScripts {
 
             """
 
-    /// Gives a run to an execution of the caller, unless another one has its lease.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; execution.
-    /// - Returns: `{'taken', queue, job}`; `{'none'}`; `{'over'}`; `{'pending'}` the thread has another active run;
-    ///   `{'busy', worker, ms}` this worker executes the run, and its lease ends after this time if it is not renewed.
-    /// Atomic: the new job replaces the old one, so two executions never have the run.
     static let attach: RedisScript = RedisScript(
-        ofRuns: "agent.attach",
+        ofRuns: "agent.attach", parameters: "id execution",
+        contract: """
+            Gives a run to an execution of the caller, unless another one has its lease.
+
+            - ARGV: prefix; id; execution.
+            - Returns: `{'taken', queue, job}`; `{'none'}`; `{'over'}`; `{'pending'}` the thread has another active run;
+              `{'busy', worker, ms}` this worker executes the run, and its lease ends after this time if it is not
+              renewed.
+            Atomic: the new job replaces the old one, so two executions never have the run.
+            """,
         lua + """
-            local id = ARGV[2]
-            local known = record(run(id), 'status', 'queue', 'job')
+            local id = $arg.id
+            local known = record(run(id), $run.status, $run.queue, $run.job)
             local status, queue, job = known.status, known.queue, known.job
             if not status then return { 'none' } end
             if over[status] then return { 'over' } end
             if status == 'pending' then
-              call('HSET', run(id), 'awaited', \(awaitedUntil))
+              call('HSET', run(id), $run.awaited, \(awaitedUntil))
               return { 'pending' }
             end
             if status ~= 'waiting' then
               local execution, left = owner(queue, job)
               -- The caller has the run already if a reply was lost.
-              if left > 0 and execution ~= ARGV[3] then
+              if left > 0 and execution ~= $arg.execution then
                 return { 'busy', field($key.job(job), $field.worker), math.ceil(left * 1000) }
               end
               dismiss(id, queue, job)
             end
-            return { 'taken', activate(id, ARGV[3]) }
+            return { 'taken', activate(id, $arg.execution) }
             """)
 
-    /// Gives a run back to the workers. It loses its slots, because there may be no worker.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; queue, job and execution of the activation.
-    /// - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
-    /// Atomic: for the same reason as ``attach``.
     static let handBack: RedisScript = RedisScript(
-        ofRuns: "agent.handBack",
+        ofRuns: "agent.handBack", parameters: "id queue job execution",
+        contract: """
+            Gives a run back to the workers. It loses its slots, because there may be no worker.
+
+            - ARGV: prefix; id; queue, job and execution of the activation.
+            - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
+            Atomic: for the same reason as `attach`.
+            """,
         lua + """
-            local id, queue, job, execution = unpack(ARGV, 2, 5)
-            local known = record(run(id), 'job')
+            local id, queue, job, execution = unpack(ARGV, $#arg.id, $#arg.execution)
+            local known = record(run(id), $run.job)
             \(RunScripts.ownerGuard)
             dismiss(id, queue, job)
             vacate(id)
@@ -101,68 +104,73 @@ package enum OwnerScripts {
             return { 'ok' }
             """)
 
-    /// Counts the death of the process with a run's code, whose worker has survived it.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; queue, job and execution of the activation.
-    /// - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
-    /// Atomic: a death that the repair of the job has counted is not counted again.
     package static let countCrash = RedisScript(
-        ofRuns: "agent.countCrash",
+        ofRuns: "agent.countCrash", parameters: "id queue job execution",
+        contract: """
+            Counts the death of the process with a run's code, whose worker has survived it.
+
+            - ARGV: prefix; id; queue, job and execution of the activation.
+            - Returns: `{'ok'}`; `{'lost'}` the execution no longer has the run.
+            Atomic: a death that the repair of the job has counted is not counted again.
+            """,
         RunLua.prelude + Lua.countCrash.source + """
-            local id, queue, job, execution = unpack(ARGV, 2, 5)
-            local known = record(run(id), 'job')
+            local id, queue, job, execution = unpack(ARGV, $#arg.id, $#arg.execution)
+            local known = record(run(id), $run.job)
             \(RunScripts.ownerGuard)
             countCrash($key.job(job), 0)
             return { 'ok' }
             """)
 
-    /// Takes a run whose caller has gone out of the line for a slot. A worker that serves it puts it back in its place.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id.
-    /// - Returns: nothing.
     package static let leaveLine: RedisScript = RedisScript(
-        ofRuns: "agent.leaveLine",
+        ofRuns: "agent.leaveLine", parameters: "id",
+        contract: """
+            Takes a run whose caller has gone out of the line for a slot. A worker that serves it puts it back in its
+            place.
+
+            - ARGV: prefix; id.
+            - Returns: nothing.
+            """,
         RunLua.prelude + """
-            local known = record(run(ARGV[2]), 'status', 'gate')
+            local known = record(run($arg.id), $run.status, $run.gate)
             if known.status ~= 'waiting' or not known.gate then return end
-            vacate(ARGV[2])
-            wake(ARGV[2])
+            vacate($arg.id)
+            wake($arg.id)
             """)
 
-    /// Frees the slots of a run if it is abandoned.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id.
-    /// - Returns: the member that the run now is at ``SharedGates``, or ''.
-    /// Atomic: a run that somebody has just taken keeps its slots.
     static let evict: RedisScript = RedisScript(
-        ofRuns: "agent.evict",
+        ofRuns: "agent.evict", parameters: "id",
+        contract: """
+            Frees the slots of a run if it is abandoned.
+
+            - ARGV: prefix; id.
+            - Returns: the member that the run now is at `SharedGates`, or ''.
+            Atomic: a run that somebody has just taken keeps its slots.
+            """,
         lua + """
-            if isAbandoned(ARGV[2]) then vacate(ARGV[2]) end
-            return field(run(ARGV[2]), 'member')
+            if isAbandoned($arg.id) then vacate($arg.id) end
+            return field(run($arg.id), $run.member)
             """)
 
-    /// Gives a new job to runs whose job somebody has canceled, stopped or deleted, and to runs that a process of an
-    /// earlier release has left on its private queue. A job that has failed stays, so that people see why.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; how many runs to check; for how many ms a run may wait for its process.
-    /// - Returns: the ids of the runs that have left a private queue.
-    /// Atomic: for the same reason as ``attach``.
     package static let adopt: RedisScript = RedisScript(
-        ofRuns: "agent.adopt",
+        ofRuns: "agent.adopt", parameters: "most timeout",
+        contract: """
+            Gives a new job to runs whose job somebody has canceled, stopped or deleted, and to runs that a process of
+            an earlier release has left on its private queue. A job that has failed stays, so that people see why.
+
+            - ARGV: prefix; how many runs to check; for how many ms a run may wait for its process.
+            - Returns: the ids of the runs that have left a private queue.
+            Atomic: for the same reason as `attach`.
+            """,
         lua + """
             local adopted = {}
-            for _, id in ipairs(call('ZRANGE', P .. ':hf:attached', 0, tonumber(ARGV[2]) - 1)) do
-              local known = record(run(id), 'status', 'updated', 'queue', 'job')
+            for _, id in ipairs(call('ZRANGE', $runKey.attached, 0, tonumber($arg.most) - 1)) do
+              local known = record(run(id), $run.status, $run.updated, $run.queue, $run.job)
               local status, queue, job = known.status, known.queue, known.job
               -- Move the run to the end of the set, so that all runs are checked in turn.
-              call('ZADD', P .. ':hf:attached', int(MS), id)
+              call('ZADD', $runKey.attached, int(MS), id)
               if not status or over[status] or status == 'waiting' then
-                call('ZREM', P .. ':hf:attached', id)
-              elseif status == 'running' or status == 'queued' and MS - known.updated > tonumber(ARGV[3]) then
+                call('ZREM', $runKey.attached, id)
+              elseif status == 'running' or status == 'queued' and MS - known.updated > tonumber($arg.timeout) then
                 if select(2, owner(queue, job)) <= 0 then
                   dismiss(id, queue, job)
                   activate(id)
@@ -171,23 +179,24 @@ package enum OwnerScripts {
               end
             end
             for _, status in ipairs({ 'queued', 'running' }) do
-              for _, id in ipairs(call('ZRANDMEMBER', P .. ':hf:runs:' .. status, ARGV[2]) or {}) do
-                local state = field(run(id), 'status') == status and jobState(id)
+              for _, id in ipairs(call('ZRANDMEMBER', $runKey.runs(status), $arg.most) or {}) do
+                local state = field(run(id), $run.status) == status and jobState(id)
                 if state == '' or state == 'canceled' or state == 'stopped' then restart(id) end
               end
             end
             return adopted
             """)
 
-    /// Tells who takes care of a run.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id.
-    /// - Returns: 1 or 0 for each member of `Attendance`; nothing if the run has ended, or does not exist.
     static let attendance: RedisScript = RedisScript(
-        ofRuns: "agent.attendance",
+        ofRuns: "agent.attendance", parameters: "id",
+        contract: """
+            Tells who takes care of a run.
+
+            - ARGV: prefix; id.
+            - Returns: 1 or 0 for each member of `Attendance`; nothing if the run has ended, or does not exist.
+            """,
         lua + """
-            local known = record(run(ARGV[2]), 'status', 'queue', 'job', 'home', 'stop', 'agent')
+            local known = record(run($arg.id), $run.status, $run.queue, $run.job, $run.home, $run.stop, $run.agent)
             if not known.status or over[known.status] then return {} end
             local isExecuted = select(2, owner(known.queue, known.job)) > 0
             local isReady = known.status == 'queued' or known.status == 'running'

@@ -11,17 +11,20 @@ import HoldfastRedis
 /// A caller that leaves a run without an id of its own choice, as a web server does when a tab is closed, cannot come
 /// back for it. Without a worker, that run would keep its thread for good.
 extension RunStore {
-    /// Finds out whether a run is abandoned, or cancels it if it still is.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; to cancel it, the number of entries that the caller has read, and the data of the new entry.
-    /// - Returns: 1 if the run is abandoned, else 0.
-    /// Atomic: a run that somebody has taken, or whose journal has grown, is not cancelled.
     static let abandonScript: RedisScript = RedisScript(
-        ofRuns: "agent.abandon",
+        ofRuns: "agent.abandon", parameters: "id entries data",
+        contract: """
+            Finds out whether a run is abandoned, or cancels it if it still is.
+
+            - ARGV: prefix; id; to cancel it, the number of entries that the caller has read, and the data of the new
+              entry.
+            - Returns: 1 if the run is abandoned, else 0.
+            Atomic: a run that somebody has taken, or whose journal has grown, is not cancelled.
+            """,
         OwnerScripts.lua + RunLua.stop + """
-            local id = ARGV[2]
-            local known = record(run(id), 'unnamed', 'status', 'stop', 'queue', 'job', 'home', 'agent', 'entries')
+            local id = $arg.id
+            local known = record(run(id), $run.unnamed, $run.status, $run.stop, $run.queue, $run.job, $run.home,
+              $run.agent, $run.entries)
             if not known.unnamed or known.stop or known.status ~= 'queued' and known.status ~= 'running' then
               return 0
             end
@@ -29,7 +32,7 @@ extension RunStore {
             local due = tonumber(call('ZSCORE', $key.scheduled(known.queue), known.job))
             if due and due > NOW or select(2, owner(known.queue, known.job)) > 0 then return 0 end
             if isServed(known.home, known.agent) or call('SCARD', children(id)) > 0 then return 0 end
-            if ARGV[3] == known.entries then stop(id, ARGV[4]) end
+            if $arg.entries == known.entries then stop(id, $arg.data) end
             return 1
             """)
 

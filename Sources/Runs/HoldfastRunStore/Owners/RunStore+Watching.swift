@@ -40,7 +40,7 @@ extension RunStore {
             defer { group.cancelAll() }
             group.addTask {
                 // The first event confirms the subscription, so the look after it leaves no gap.
-                await withSubscriber { for await _ in $0.messages(on: key("watch", "stop:\(run)")) { news.signal() } }
+                await withSubscriber { for await _ in $0.messages(on: key(.watch, "stop:\(run)")) { news.signal() } }
             }
             while !stop.isRequested {
                 await news.wait(until: runtime.now.advanced(by: Self.watchInterval), runtime)

@@ -27,14 +27,14 @@ enum ParkingScripts {
     /// - `unpark(id, group)` takes it out.
     /// - `wakeBy(id, time)` wakes a waiting run at this time, unless its alarm is earlier.
     static let lua: String = """
-        local function members(group) return P .. ':hf:parked:' .. redis.sha1hex(group) end
+        local function members(group) return $runKey.parked(redis.sha1hex(group)) end
         local function wakeBy(id, time)
           if time <= NOW then return wake(id, '') end
-          local known = record(run(id), 'status', 'home', 'alarm')
+          local known = record(run(id), $run.status, $run.home, $run.alarm)
           local own = known.alarm and call('ZSCORE', $key.scheduled(known.home) .. '.callbacks', known.alarm)
           if known.status == 'waiting' and own and tonumber(own) > time then alarm(id, time) end
         end
-        local function earliestOf(id, place) return tonumber(call('HGET', run(id), 'earliest') or place) end
+        local function earliestOf(id, place) return tonumber(call('HGET', run(id), $run.earliest) or place) end
         local function giveTurn(group, pause)
           while true do
             local id, place = unpack(call('ZPOPMIN', members(group) .. ':due'))
@@ -46,8 +46,8 @@ enum ParkingScripts {
           end
         end
         function unpark(id, group)
-          local groups, key = P .. ':hf:parked', members(group)
-          if field(run(id), 'parked') == group then call('HDEL', run(id), 'parked', 'earliest') end
+          local groups, key = $runKey.parked, members(group)
+          if field(run(id), $run.parked) == group then call('HDEL', run(id), $run.parked, $run.earliest) end
           call('ZREM', key, id)
           call('ZREM', key .. ':due', id)
           if call('EXISTS', key) == 0 then
@@ -58,17 +58,17 @@ enum ParkingScripts {
           for _ = 1, \(releasedByEach) do giveTurn(group, 0) end
         end
         local function park(id, kind, tool, earliest, cause, tenant)
-          local known = record(run(id), 'home', 'agent', 'parked')
-          local groups, group = P .. ':hf:parked', cjson.encode({ kind, known.home, known.agent, tool, cause })
+          local known = record(run(id), $run.home, $run.agent, $run.parked)
+          local groups, group = $runKey.parked, cjson.encode({ kind, known.home, known.agent, tool, cause })
           if known.parked and known.parked ~= group then unpark(id, known.parked) end
           local key, prober = members(group), field(groups, group)
-          call('HSET', run(id), 'parked', group)
+          call('HSET', run(id), $run.parked, group)
           call('ZADD', key, 'NX', int(MS), id)
           if earliest then
             local head = call('ZRANGE', key .. ':due', 0, 0, 'WITHSCORES')[2] or 0
             local place = math.floor(math.max(head, call('HGET', key .. ':tenants', tenant) or 0)) + 1
             call('HSET', key .. ':tenants', tenant, int(place))
-            call('HSET', run(id), 'earliest', earliest)
+            call('HSET', run(id), $run.earliest, earliest)
             call('ZADD', key .. ':due', int(place), id)
           end
           if prober ~= id and live(prober) then return end
@@ -78,61 +78,62 @@ enum ParkingScripts {
         """
 
     enum Park: String, ScriptParameter {
-        case id
-        /// The job that has let the run wait.
-        case job
-        /// Those of the ``Obstacle``.
-        case kind, tool
-        /// Those of a ``Parking/Probe`` in Unix seconds, or ''.
-        case earliest, latest
-        /// See ``Parking``.
-        case cause, tenant
+        case id, job, kind, tool, earliest, latest, cause, tenant
     }
 
-    /// Parks a run that has just begun to wait. Without this call, the run keeps its own alarm.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; ``Park``.
-    /// - Returns: nothing.
-    /// Atomic: a run that has been woken since stays awake, and a run gives up its alarm only for a turn.
     static let park = RedisScript(
         ofRuns: "agent.park",
+        contract: """
+            Parks a run that has just begun to wait. Without this call, the run keeps its own alarm.
+
+            - ARGV: prefix; `Park`.
+            - `Park`:
+              - id.
+              - job: the job that has let the run wait.
+              - kind, tool: those of the `Obstacle`.
+              - earliest, latest: those of a `Parking/Probe` in Unix seconds, or ''.
+              - cause, tenant: see `Parking`.
+            - Returns: nothing.
+            Atomic: a run that has been woken since stays awake, and a run gives up its alarm only for a turn.
+            """,
         RunLua.prelude + """
             \(Park.lua)
-            local known = record(run(id), 'status', 'job')
+            local known = record(run(id), $run.status, $run.job)
             if known.status ~= 'waiting' or known.job ~= job then return end
             if latest ~= '' then alarm(id, tonumber(latest)) end
             park(id, kind, tool, earliest ~= '' and earliest, cause ~= '' and cause or nil, tenant)
             """)
 
-    /// Takes a run that has passed its obstacle out of its group.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; queue, job and execution of the activation.
-    /// - Returns: nothing; `{'lost'}` the execution no longer has the run.
-    /// Atomic: the run leaves its group only together with the release of others.
     static let unpark = RedisScript(
-        ofRuns: "agent.unpark",
+        ofRuns: "agent.unpark", parameters: "id queue job execution",
+        contract: """
+            Takes a run that has passed its obstacle out of its group.
+
+            - ARGV: prefix; id; queue, job and execution of the activation.
+            - Returns: nothing; `{'lost'}` the execution no longer has the run.
+            Atomic: the run leaves its group only together with the release of others.
+            """,
         RunLua.prelude + """
-            local id, queue, job, execution = unpack(ARGV, 2, 5)
-            local known = record(run(id), 'job', 'parked')
+            local id, queue, job, execution = unpack(ARGV, $#arg.id, $#arg.execution)
+            local known = record(run(id), $run.job, $run.parked)
             \(RunScripts.ownerGuard)
             if known.parked then unpark(id, known.parked) end
             """)
 
-    /// Finds a parked run below a run.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id.
-    /// - Returns: the id of one that has the fewest runs above it, or nothing.
     static let below = RedisScript(
-        ofRuns: "agent.parked-below",
+        ofRuns: "agent.parked-below", parameters: "id",
+        contract: """
+            Finds a parked run below a run.
+
+            - ARGV: prefix; id.
+            - Returns: the id of one that has the fewest runs above it, or nothing.
+            """,
         RunLua.prelude + """
-            if call('EXISTS', P .. ':hf:parked') == 0 then return end
-            local tree, seen, at = { ARGV[2] }, {}, 1
+            if call('EXISTS', $runKey.parked) == 0 then return end
+            local tree, seen, at = { $arg.id }, {}, 1
             while tree[at] do
               for _, child in ipairs(call('SMEMBERS', children(tree[at]))) do
-                if call('HEXISTS', run(child), 'parked') == 1 then return child end
+                if call('HEXISTS', run(child), $run.parked) == 1 then return child end
                 if not seen[child] then tree[#tree + 1], seen[child] = child, true end
               end
               at = at + 1
@@ -140,25 +141,25 @@ enum ParkingScripts {
             """)
 
     enum List: String, ScriptParameter {
-        /// The queue of the workers.
-        case home
-        /// The name of the runs, or '' for all.
-        case only
-        /// How many runs of each group to return.
-        case most
+        case home, only, most
     }
 
-    /// Reads the groups. It drops the runs that a worker of an earlier release has ended.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; ``List``.
-    /// - Returns: `{kind, name, tool, count, {id, milliseconds, …}}` for each group.
     static let list = RedisScript(
         ofRuns: "agent.parked",
+        contract: """
+            Reads the groups. It drops the runs that a worker of an earlier release has ended.
+
+            - ARGV: prefix; `List`.
+            - `List`:
+              - home: the queue of the workers.
+              - only: the name of the runs, or '' for all.
+              - most: how many runs of each group to return.
+            - Returns: `{kind, name, tool, count, {id, milliseconds, …}}` for each group.
+            """,
         RunLua.prelude + """
             \(List.lua)
             local found = {}
-            for _, group in ipairs(call('HKEYS', P .. ':hf:parked')) do
+            for _, group in ipairs(call('HKEYS', $runKey.parked)) do
               local kind, queue, name, tool = unpack(cjson.decode(group))
               if queue == home and (only == '' or only == name) then
                 for _, id in ipairs(call('ZRANGE', members(group), 0, 19)) do

@@ -26,20 +26,21 @@ extension RunStore {
         end
         """
 
-    /// Lets the end of a run wake a run of another partition.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; the id of the run that waits; the queue of its workers.
-    /// - Returns: 1, or 0 if the run has ended already.
-    /// Atomic: the end of the run either wakes the other one, or the caller learns of it.
     static let awaitScript: RedisScript = RedisScript(
-        ofRuns: "agent.await",
+        ofRuns: "agent.await", parameters: "id waiter waitersQueue",
+        contract: """
+            Lets the end of a run wake a run of another partition.
+
+            - ARGV: prefix; id; the id of the run that waits; the queue of its workers.
+            - Returns: 1, or 0 if the run has ended already.
+            Atomic: the end of the run either wakes the other one, or the caller learns of it.
+            """,
         RunLua.prelude + """
-            local id = current(ARGV[2])
+            local id = current($arg.id)
             if not live(id) then return 0 end
-            local waiters = decode(field(run(id), 'waiters'))
-            waiters[ARGV[3]] = ARGV[4]
-            call('HSET', run(id), 'waiters', cjson.encode(waiters))
+            local waiters = decode(field(run(id), $run.waiters))
+            waiters[$arg.waiter] = $arg.waitersQueue
+            call('HSET', run(id), $run.waiters, cjson.encode(waiters))
             return 1
             """)
 }

@@ -75,45 +75,47 @@ package struct SharedGates: Sendable {
             .call(script, [RedisArgument(gate), RedisArgument(limit)] + more.map { RedisArgument($0) })
     }
 
-    /// Gives a run its member, unless it has one, and records its gates.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: as for ``RunConcurrency/admit``.
-    /// - Returns: `{member, created, the former member or ''}`; `{'lost'}` the execution no longer has the run.
-    /// Atomic: whoever lets the run wait or end afterwards frees all these gates.
     static let enter: RedisScript = RedisScript(
-        ofRuns: "agent.enter",
+        ofRuns: "agent.enter", parameters: "id queue job execution",
+        contract: """
+            Gives a run its member, unless it has one, and records its gates.
+
+            - ARGV: as for `RunConcurrency/admit`.
+            - Returns: `{member, created, the former member or ''}`; `{'lost'}` the execution no longer has the run.
+            Atomic: whoever lets the run wait or end afterwards frees all these gates.
+            """,
         RunLua.prelude + RunConcurrency.ownerLua + """
             -- A run that was migrated from a single store may still stand at a gate of its own partition.
             if not known.member then vacate(id) end
             local member = known.member or cjson.encode({ id, known.home, micros })
-            local gates = decode(field(run(id), 'slots'))
-            for at = 6, #ARGV, 2 do gates[ARGV[at]] = tonumber(ARGV[at + 1]) end
-            call('HSET', run(id), 'member', member, 'slots', cjson.encode(gates))
+            local gates = decode(field(run(id), $run.slots))
+            for at = $#arg.rest, #ARGV, 2 do gates[ARGV[at]] = tonumber(ARGV[at + 1]) end
+            call('HSET', run(id), $run.member, member, $run.slots, cjson.encode(gates))
             return { member, known.created, known.member or '' }
             """)
 
-    /// Records the gate at which a run waits, so that it keeps its place when it has no worker.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; member; the gate, or '' if the run has all its slots.
-    /// - Returns: 1, or 0 if the member is stale.
     static let settle: RedisScript = RedisScript(
-        ofRuns: "agent.settle",
+        ofRuns: "agent.settle", parameters: "id member gate",
+        contract: """
+            Records the gate at which a run waits, so that it keeps its place when it has no worker.
+
+            - ARGV: prefix; id; member; the gate, or '' if the run has all its slots.
+            - Returns: 1, or 0 if the member is stale.
+            """,
         RunLua.prelude + """
-            local key = run(ARGV[2])
-            if field(key, 'member') ~= ARGV[3] then return 0 end
-            if ARGV[4] == '' then call('HDEL', key, 'gate') else call('HSET', key, 'gate', ARGV[4]) end
+            local key = run($arg.id)
+            if field(key, 'member') ~= $arg.member then return 0 end
+            if $arg.gate == '' then call('HDEL', key, 'gate') else call('HSET', key, 'gate', $arg.gate) end
             return 1
             """)
 
     /// `pass(except)` gives the free slots of the gate in ARGV to the members in its line, and wakes all but one.
     private static let gate: String =
         RunLua.prelude + """
-            local holders, waiting = P .. ':hf:shared-slots:' .. ARGV[2], P .. ':hf:shared-line:' .. ARGV[2]
-            local member = ARGV[4]
+            local holders, waiting = $runKey.sharedSlots($arg.gate), $runKey.sharedLine($arg.gate)
+            local member = $arg.member
             local function pass(except)
-              while call('SCARD', holders) < tonumber(ARGV[3]) do
+              while call('SCARD', holders) < tonumber($arg.limit) do
                 local first = call('ZPOPMIN', waiting)[1]
                 if not first then return end
                 call('SADD', holders, first)
@@ -123,30 +125,33 @@ package struct SharedGates: Sendable {
 
             """
 
-    /// Gives a member a slot, or a place in the line.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; gate; limit; member; when its run was created.
-    /// - Returns: 1 if it has a slot, or else some members that have one.
-    /// Atomic: a gate never has more members than its limit, and a free slot is never left while members wait for it.
     static let request: RedisScript = RedisScript(
-        ofRuns: "agent.request",
+        ofRuns: "agent.request", parameters: "gate limit member created",
+        contract: """
+            Gives a member a slot, or a place in the line.
+
+            - ARGV: prefix; gate; limit; member; when its run was created.
+            - Returns: 1 if it has a slot, or else some members that have one.
+            Atomic: a gate never has more members than its limit, and a free slot is never left while members wait for
+            it.
+            """,
         gate + """
             -- The slot may have been granted under a higher limit.
-            if call('SCARD', holders) > tonumber(ARGV[3]) then call('SREM', holders, member) end
-            if call('SISMEMBER', holders, member) == 0 then call('ZADD', waiting, ARGV[5], member) end
+            if call('SCARD', holders) > tonumber($arg.limit) then call('SREM', holders, member) end
+            if call('SISMEMBER', holders, member) == 0 then call('ZADD', waiting, $arg.created, member) end
             pass(member)
             return call('SISMEMBER', holders, member) == 1 and 1 or call('SRANDMEMBER', holders, 2)
             """)
 
-    /// Takes a member away from a gate.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; gate; limit; member.
-    /// - Returns: nothing.
-    /// Atomic: as ``request``.
     static let leave: RedisScript = RedisScript(
-        ofRuns: "agent.leave",
+        ofRuns: "agent.leave", parameters: "gate limit member",
+        contract: """
+            Takes a member away from a gate.
+
+            - ARGV: prefix; gate; limit; member.
+            - Returns: nothing.
+            Atomic: as `request`.
+            """,
         gate + """
             call('SREM', holders, member)
             call('ZREM', waiting, member)

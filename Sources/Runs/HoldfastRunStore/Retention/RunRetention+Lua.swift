@@ -19,15 +19,15 @@ extension RunRetention {
     /// | `P:hf:index:gone` | runs that are gone, and that the index still has |
     static let listLua: String = """
         local function unlist(id, status)
-          call('ZREM', P .. ':hf:runs:' .. status, id)
-          if call('HEXISTS', P .. ':hf:index', id) == 1 then call('SADD', P .. ':hf:index:gone', id) end
+          call('ZREM', $runKey.runs(status), id)
+          if call('HEXISTS', $runKey.index, id) == 1 then call('SADD', $runKey.indexGone, id) end
         end
         local function unlistExpired(most)
-          local due = call('ZRANGEBYSCORE', P .. ':hf:expiring', '-inf', SEC - 2, 'LIMIT', 0, most)
+          local due = call('ZRANGEBYSCORE', $runKey.expiring, '-inf', SEC - 2, 'LIMIT', 0, most)
           for _, member in ipairs(due) do
             local status, id = string.match(member, '^(%a+):(.*)$')
-            if call('EXISTS', P .. '\(RunKey.infix)' .. id) == 0 then unlist(id, status) end
-            call('ZREM', P .. ':hf:expiring', member)
+            if call('EXISTS', $runKey.run(id)) == 0 then unlist(id, status) end
+            call('ZREM', $runKey.expiring, member)
           end
           return #due == most
         end
@@ -45,12 +45,12 @@ extension RunRetention {
               age, most = tonumber(age), tonumber(most)
               if age >= 0 then
                 for _, key in ipairs({ run, journal, files, stream }) do call('EXPIRE', key(id), int(age)) end
-                call('ZADD', P .. ':hf:expiring', int(SEC + age), status .. ':' .. id)
+                call('ZADD', $runKey.expiring, int(SEC + age), status .. ':' .. id)
                 unlistExpired(10)
               end
               if most < 0 then return age end
-              local agent = field(run(id), 'agent')
-              local kept = P .. ':hf:kept:' .. status .. ':' .. agent
+              local agent = field(run(id), $run.agent)
+              local kept = $runKey.kept(status, agent)
               call('ZADD', kept, int((call('ZRANGE', kept, -1, -1, 'WITHSCORES')[2] or 0) + 1), id)
               local life = call('TTL', run(id))
               if life > call('TTL', kept) then call('EXPIRE', kept, life) end
@@ -58,11 +58,11 @@ extension RunRetention {
               for _, one in ipairs(surplus > 0 and call('ZRANGE', kept, 0, surplus - 1) or {}) do
                 call('ZREM', kept, one)
                 -- The run may have been resumed since, or another run may have its id.
-                local known = record(run(one), 'status', 'agent', 'thread', 'parent')
+                local known = record(run(one), $run.status, $run.agent, $run.thread, $run.parent)
                 if known.status == status and known.agent == agent and not live(known.parent) then
                   call('DEL', run(one), journal(one), files(one), stream(one))
-                  call('ZREM', P .. ':hf:expiring', status .. ':' .. one)
-                  call('ZADD', P .. ':hf:checkpoints:due', 'XX', 0, one)
+                  call('ZREM', $runKey.expiring, status .. ':' .. one)
+                  call('ZADD', $runKey.checkpointsDue, 'XX', 0, one)
                   unlist(one, status)
                   -- An erasure finds a conversation through its runs, so it must not outlive them.
                   local name = thread(known.thread)
@@ -75,7 +75,7 @@ extension RunRetention {
               local fields = call('HGETALL', run(id))
               for at = 1, #fields, 2 do
                 local child = string.match(fields[at], '^retain:(.*)$')
-                local status = child and field(run(child), 'status')
+                local status = child and field(run(child), $run.status)
                 if over[status] then retain(child, status, fields[at + 1]) end
               end
             end

@@ -35,7 +35,7 @@ extension AgentRuns {
             defer { group.cancelAll() }
             group.addTask(executorPreference: store.client.strand.executor) {
                 await store.withSubscriber {
-                    await inbox.listen(to: $0.messages(on: store.key("watch", run)), of: run, store.cipher)
+                    await inbox.listen(to: $0.messages(on: store.key(.watch, run)), of: run, store.cipher)
                 }
             }
             group.addTask { await inbox.poll(heartbeat: heartbeat, runtime) }

@@ -12,6 +12,6 @@ extension RunStore {
     /// Tells those who watch a run why it does not go on. The message may be lost.
     package func announce(delay reason: String, of run: String) async {
         let message: RedisArgument = RedisArgument(RunSignal.bytes(ofDelay: reason))
-        _ = try? await send(RedisCommand(client.publishing, RedisArgument(key("watch", run)), message))
+        _ = try? await send(RedisCommand(client.publishing, RedisArgument(key(.watch, run)), message))
     }
 }

@@ -14,22 +14,24 @@ enum StreamScripts {
     /// The most entries of a stream in one reply.
     static let page: Int = 500
 
-    /// Appends to the streams of many runs, and publishes the new entries.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: for each run: prefix; id; queue, job and execution of the activation; the writer; the number of its
-    ///   batch, from 1; the stream's limit in bytes; the new ledger or ''; the number of operations; and for each of
-    ///   those its kind and its value: `add` data, `clear` output that is not encrypted, `open` part, `void` part, or
-    ///   `signal` message. An encrypted store makes a gap of clear output.
-    /// - Returns: for each run `ok`, also if the batch was written before, or `lost` if its writer no longer has it.
-    /// Atomic: only the run's current worker writes, and each batch is written once.
     static let append: RedisScript = RedisScript(
         ofRuns: "agent.stream.append",
+        contract: """
+            Appends to the streams of many runs, and publishes the new entries.
+
+            - ARGV: for each run: prefix; id; queue, job and execution of the activation; the writer; the number of its
+              batch, from 1; the stream's limit in bytes; the new ledger or ''; the number of operations; and for each
+              of those its kind and its value: `add` data, `clear` output that is not encrypted, `open` part, `void`
+              part, or `signal` message. An encrypted store makes a gap of clear output.
+            - Returns: for each run `ok`, also if the batch was written before, or `lost` if its writer no longer has
+              it.
+            Atomic: only the run's current worker writes, and each batch is written once.
+            """,
         RunField.lua + """
             local call = redis.call
             local time = call('TIME')
             local micros = string.format('%d%06d', time[1], time[2])
-            local publish = KEYS[1] and 'SPUBLISH' or 'PUBLISH'
+            local publish = $isCluster and 'SPUBLISH' or 'PUBLISH'
             local over = { completed = true, stopped = true, failed = true, cancelled = true }
             local function surplus(stream, bytes, limit, last)
               local first = 0
@@ -46,8 +48,8 @@ enum StreamScripts {
             end
             local function append(at)
               local P, id, queue, job, execution, writer, batch, limit, ledger, count = unpack(ARGV, at, at + 9)
-              local hash, stream = P .. '\(RunKey.infix)' .. id, P .. ':hf:stream:' .. id
-              local channel = P .. ':hf:watch:' .. id
+              local hash, stream = $runKey.run(id), $runKey.stream(id)
+              local channel = $runKey.watch(id)
               local known = record(hash, 'job', 'status', 'entries', 'streamed', 'streams')
               \(RunScripts.ownerGuard)
               -- After the end of the run, nothing would let a new key expire.
@@ -86,7 +88,7 @@ enum StreamScripts {
               for place = at + 10, at + 9 + 2 * count, 2 do
                 local kind, value = ARGV[place], ARGV[place + 1]
                 if kind == 'clear' then
-                  isEncrypted = isEncrypted or call('EXISTS', P .. ':hf:encryption')
+                  isEncrypted = isEncrypted or call('EXISTS', $runKey.encryption)
                   kind, value = 'add', isEncrypted == 1 and '["g"]' or value
                 end
                 if kind == 'add' then add(value) elseif kind == 'signal' then signal = value else
@@ -108,39 +110,40 @@ enum StreamScripts {
             return replies
             """)
 
-    /// Reads a page of a run's stream, and the entries of its journal that the stream shows.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; the four numbers of a ``StreamCursor``; the last entry of the journal that was scanned.
-    /// - Returns: `{'none'}` there is no such run; `{'lost'}` the store lacks what the cursor names; or the run's
-    ///   status, the journal's length, its last scanned entry, its entries, and the stream's entries as lines.
-    /// Atomic: a reader that sees the end has seen all that came before it.
     static let read: RedisScript = RedisScript(
-        ofRuns: "agent.stream.read",
+        ofRuns: "agent.stream.read", parameters: "id number time entry entryTime scanned",
+        contract: """
+            Reads a page of a run's stream, and the entries of its journal that the stream shows.
+
+            - ARGV: prefix; id; the four numbers of a `StreamCursor`; the last entry of the journal that was scanned.
+            - Returns: `{'none'}` there is no such run; `{'lost'}` the store lacks what the cursor names; or the run's
+              status, the journal's length, its last scanned entry, its entries, and the stream's entries as lines.
+            Atomic: a reader that sees the end has seen all that came before it.
+            """,
         RunField.lua + """
-            local call, P, id = redis.call, ARGV[1], ARGV[2]
-            local stream, journal = P .. ':hf:stream:' .. id, P .. ':hf:journal:' .. id
-            local known = record(P .. '\(RunKey.infix)' .. id, 'status', 'entries')
+            local call, P, id = redis.call, $prefix, $arg.id
+            local stream, journal = $runKey.stream(id), $runKey.journal(id)
+            local known = record($runKey.run(id), 'status', 'entries')
             if not known.status then return { 'none' } end
-            local length, scanned = tonumber(known.entries), tonumber(ARGV[7])
-            if ARGV[5] ~= '0' then
-              local seen = call('XRANGE', journal, ARGV[5], ARGV[5])[1]
+            local length, scanned = tonumber(known.entries), tonumber($arg.scanned)
+            if $arg.entry ~= '0' then
+              local seen = call('XRANGE', journal, $arg.entry, $arg.entry)[1]
               -- The fields of an entry are kind, at and data.
-              if not seen or seen[2][4] ~= ARGV[6] then return { 'lost' } end
+              if not seen or seen[2][4] ~= $arg.entryTime then return { 'lost' } end
             end
-            local found = call('XRANGE', stream, ARGV[3], '+', 'COUNT', \(page + 1))
-            if ARGV[3] ~= '0' and not found[1] then return { 'lost' } end
+            local found = call('XRANGE', stream, $arg.number, '+', 'COUNT', \(page + 1))
+            if $arg.number ~= '0' and not found[1] then return { 'lost' } end
             local lines = {}
             for _, entry in ipairs(found) do
               local number, time = string.match(entry[1], '(%d+)-(%d+)')
-              if number ~= ARGV[3] then
+              if number ~= $arg.number then
                 lines[#lines + 1] = number .. ' ' .. time .. ' ' .. entry[2][2] .. ' ' .. entry[2][4]
-              elseif time ~= ARGV[4] then
+              elseif time ~= $arg.time then
                 return { 'lost' }
               end
             end
             local shown = {}
-            if scanned > length then scanned = tonumber(ARGV[5]) end
+            if scanned > length then scanned = tonumber($arg.entry) end
             if scanned < length then
               local last = math.min(length, scanned + 32)
               for _, entry in ipairs(call('XRANGE', journal, scanned + 1, last)) do

@@ -16,7 +16,7 @@ enum UnfinishedScripts {
     /// - `dropNote(id)` deletes it, and returns it. `settle(key)` takes the work with this key out of all notes.
     static let lua: String = """
         local function dropNote(id)
-          local list = P .. ':hf:unfinished'
+          local list = $runKey.unfinished
           local note = decode(call('HGET', list .. ':notes', id))
           if not note.work then return nil end
           call('HDEL', list .. ':notes', id)
@@ -28,7 +28,7 @@ enum UnfinishedScripts {
           return note
         end
         local function putNote(id, note)
-          local list = P .. ':hf:unfinished'
+          local list = $runKey.unfinished
           call('HSET', list .. ':notes', id, cjson.encode(note))
           call('ZADD', list, note.ended, id)
           call('HINCRBY', list .. ':counts', note.agent, 1)
@@ -37,12 +37,12 @@ enum UnfinishedScripts {
           end
         end
         local function owe(id, work)
-          local known = record(run(id), 'agent', 'created')
+          local known = record(run(id), $run.agent, $run.created)
           dropNote(id)
           putNote(id, { agent = known.agent, created = known.created, ended = int(MS), work = work })
         end
         local function settle(key)
-          for _, id in ipairs(call('SMEMBERS', P .. ':hf:unfinished:key:' .. key)) do
+          for _, id in ipairs(call('SMEMBERS', $runKey.unfinishedKey(key))) do
             local note, rest = dropNote(id), {}
             for _, work in ipairs(note and note.work or {}) do
               if work.key ~= key then rest[#rest + 1] = work end
@@ -55,27 +55,31 @@ enum UnfinishedScripts {
         end
         """
 
-    /// Deletes the note of a run.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; id; the time of the end that the caller has seen in milliseconds, or ''.
-    /// - Returns: `ok`; `none`; `changed` the run has ended anew since.
-    /// Atomic: a person does not dismiss work that they have not seen.
     static let dismiss = RedisScript(
-        ofRuns: "agent.dismiss",
+        ofRuns: "agent.dismiss", parameters: "id seen",
+        contract: """
+            Deletes the note of a run.
+
+            - ARGV: prefix; id; the time of the end that the caller has seen in milliseconds, or ''.
+            - Returns: `ok`; `none`; `changed` the run has ended anew since.
+            Atomic: a person does not dismiss work that they have not seen.
+            """,
         RunLua.prelude + """
-            local id, seen = ARGV[2], ARGV[3]
-            local ended = decode(call('HGET', P .. ':hf:unfinished:notes', id)).ended
+            local id, seen = $arg.id, $arg.seen
+            local ended = decode(call('HGET', $runKey.unfinishedNotes, id)).ended
             if not ended then return 'none' end
             if seen ~= '' and seen ~= ended then return 'changed' end
             dropNote(id)
             return 'ok'
             """)
 
-    /// Takes work out of the notes of this partition, because a run of any partition has done it.
-    ///
-    /// - KEYS: none; see ``Lua``.
-    /// - ARGV: prefix; the ``UnfinishedWork/key``.
-    /// - Returns: nothing.
-    static let settle = RedisScript(ofRuns: "agent.settle-work", RunLua.prelude + "settle(ARGV[2])")
+    static let settle = RedisScript(
+        ofRuns: "agent.settle-work", parameters: "key",
+        contract: """
+            Takes work out of the notes of this partition, because a run of any partition has done it.
+
+            - ARGV: prefix; the `UnfinishedWork/key`.
+            - Returns: nothing.
+            """,
+        RunLua.prelude + "settle($arg.key)")
 }

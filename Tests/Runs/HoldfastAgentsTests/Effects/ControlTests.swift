@@ -45,7 +45,8 @@ import Testing
     }
 
     @Test(arguments: [false, true]) func noEffectBeginsAfterTheSwitch(isMutant: Bool) async throws {
-        try await Self.with(isMutant ? (RunScripts.append, ControlScripts.guardLua, "") : nil) { fixture in
+        let line = RedisScript(ofRuns: "guard", ControlScripts.guardLua).source
+        try await Self.with(isMutant ? (RunScripts.append, line, "") : nil) { fixture in
             let log = CallLog()
             let think = tool("think", log, .pure) { _, _ in
                 try await fixture.runs.effects.set(.refuse, for: EffectScope(agent: "test"))
