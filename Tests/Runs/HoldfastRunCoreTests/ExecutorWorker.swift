@@ -112,7 +112,7 @@ struct ExecutorWorker {
         case .record(let entry, _): record(entry)
         case .release(let indexes): for index in indexes { leases[index] = nil }
         case .prepare(let candidates, _): return prepare(candidates)
-        case .applyControls(let attempts): return applyControls(attempts)
+        case .applyControls(let attempts): return try applyControls(attempts)
         case .recordStarts(let attempts): for entry in starts(of: attempts) { record(entry) }
         case .commitStarts(let attempts):
             return try commitStarts(attempts) || mutant == .missesRefusedWrite ? .done : .declined
@@ -196,7 +196,7 @@ struct ExecutorWorker {
         attempts.map(\.context.index).filter { world.calls[$0].effect != .pure }
     }
 
-    private mutating func applyControls(_ attempts: [AgentLoop.PlannedCall]) -> Event {
+    private mutating func applyControls(_ attempts: [AgentLoop.PlannedCall]) throws -> Event {
         guard let index = effects(among: attempts).first else { return .permitted(attempts) }
         isSwitchedOff = world.isSwitchedOff
         guard isSwitchedOff else { return .declined }
@@ -205,6 +205,9 @@ struct ExecutorWorker {
             reason: "held", run: nil, until: world.wallTime.advanced(by: .seconds(86_400)), obstacle: .hold)
         record(JournalEvent(.blocked(table.place(index), hold)))
         leases[index] = nil
+        // The write that closes the call's claims may bring the news that the switch is released.
+        if world.oneIn(2) { world.help() }
+        try commit()
         return mutant == .missesHold ? .declined : .held(index)
     }
 
@@ -280,7 +283,7 @@ struct ExecutorWorker {
     }
 
     private mutating func wait(until end: Instant?) throws -> Event {
-        if let end, tasks.isEmpty || world.oneIn(4) {
+        if let end, tasks.isEmpty || world.hasDelays && world.oneIn(4) {
             world.sleep(until: end)
             return .done
         }

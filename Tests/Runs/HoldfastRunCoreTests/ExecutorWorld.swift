@@ -21,6 +21,8 @@ final class ExecutorWorld {
     private var wanted: [ToolCall] = []
     private(set) var caller = CallTable.Caller.program
     private(set) var width = 8
+    /// Whether actions and tasks take time.
+    private(set) var hasDelays = true
 
     private(set) var journal: [(entry: JournalEvent, isOfWorker: Bool)] = []
     private(set) var wakes = 0
@@ -47,6 +49,7 @@ final class ExecutorWorld {
     /// A run without faults.
     init(_ call: Call) {
         random = SeededGenerator(seed: 1)
+        hasDelays = false
         add(call)
     }
 
@@ -90,7 +93,7 @@ final class ExecutorWorld {
 
     /// Lets time pass, and perhaps somebody act.
     func step() {
-        microseconds += Int64(roll(300))
+        if hasDelays { microseconds += Int64(roll(300)) }
         if oneIn(25) { help() }
         if fault(oneIn: 200) { cancel() }
         if fault(oneIn: 60) { isSwitchedOff = true }

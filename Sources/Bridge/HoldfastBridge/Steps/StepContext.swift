@@ -68,7 +68,8 @@ import HoldfastWorkflows
 // - `final`: true if no earlier attempt has taken effect either, or ever will.
 // - `again`: true if the write is not known to be stale, and should be tried again. The program makes another attempt,
 //   which has `again`, once the run has priority for `names`. Without `names`, it does so once it has repeated the
-//   step's declared reads and found them unchanged.
+//   step's declared reads and found them unchanged. If no other run had or wanted that priority, the attempt also has
+//   `no_rival`.
 //
 // Strict reads:
 //
@@ -82,6 +83,8 @@ import HoldfastWorkflows
 // - A write with `"tags": "strict"` repeats the reads in its own transaction, and sends the outcomes with
 //   `call.check`. A read of another database has `{"elsewhere": true}`. If the reply is false, roll back and answer
 //   with a `conflict`. You may then get the same attempt again. Send `{"slow": true}` for a read that takes too long.
+// - The answer of a write that has held a database's commit lock alone has `commit_lock`, with `database` and
+//   `seconds`. The doctor adds these up.
 // - If the name goes on with `browsing` and a tab, the read counts only for the writes that list its step in
 //   `must_read`.
 // - With `tags`, `must_read` can list the names of reading steps. An attempt's `secrets` names the secrets in its
@@ -318,6 +321,7 @@ extension ToolContext {
         if !expectedTags.isEmpty { fields["tags"] = .array(expectedTags.map { JSONValue(texts: $0) }) }
         if access?.restsOnReads == true { fields["checked"] = true }
         if access?.isAgain == true { fields["again"] = true }
+        if access?.hasNoRival == true { fields["no_rival"] = true }
         if mayHaveActed { fields["may_have_acted"] = true }
         fields["origin"] = origin?.json
         fields["started_in"] = startingCall?.json

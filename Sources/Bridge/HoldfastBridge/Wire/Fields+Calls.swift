@@ -49,6 +49,11 @@ extension Fields {
                 if isPure { throw error }
             }
         }
+        if let use = self["commit_lock"], let database = use["database"]?.string,
+            let held = try? Fields(use).span("seconds")
+        {
+            context.access?.report(commitLockOf: database, held: held)
+        }
         return try result()
     }
 

@@ -4,7 +4,8 @@ package import HoldfastRedis
 import HoldfastRuntime
 
 extension StoreDiagnosis {
-    /// Adds parked runs, unfinished work, outboxes that are not relayed, and switches and caps that do not hold.
+    /// Adds parked runs, unfinished work, outboxes that are not relayed, busy commit locks, and switches and caps that
+    /// do not hold.
     /// - Returns: Why some of these could not be read; nil if all were.
     package mutating func examineRuns(in store: RedisConfiguration, transport: any ByteTransport) async -> String? {
         guard failure == nil else { return nil }
@@ -18,6 +19,7 @@ extension StoreDiagnosis {
         await attempt { try await examineParkedRuns(of: $0, at: now) }
         await attempt { try await examineUnfinishedWork(of: $0) }
         await attempt { try await examineOutboxes(of: $0, at: now) }
+        await attempt { try await examineCommitLocks(of: $0, at: now) }
         await attempt { try await examineControls(of: $0) }
         await client.close(grace: .zero)
         return gap

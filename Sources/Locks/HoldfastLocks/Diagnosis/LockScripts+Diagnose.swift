@@ -35,7 +35,7 @@ extension LockScripts {
         """)
 
     static let trialWrite = RedisScript(
-        name: "trialWrite",
+        name: "trialWrite", names: .list("key", of: "KEYS", ["absent"]),
         contract: """
             Fails as the lock scripts would on a node that refuses writes.
 
@@ -44,7 +44,7 @@ extension LockScripts {
             Returns: nil.
             Atomic: it changes nothing, because of XX.
             """,
-        "return redis.call('SET', KEYS[1], 'v', 'XX', 'PX', 1)")
+        "return redis.call('SET', $key.absent, 'v', 'XX', 'PX', 1)")
 
     enum Census: String, ScriptParameter { case cursor, pattern, count, ownerPrefix, counterPrefix }
 

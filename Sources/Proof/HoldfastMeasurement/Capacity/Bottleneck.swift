@@ -10,6 +10,7 @@ package struct Bottleneck: Sendable, Encodable {
         case followUps = "the jobs that the work enqueues"
         case quota = "a container's CPU quota"
         case contendedLock = "a contended lock"
+        case commitLock = "the commit lock of a database"
         case slots = "the workers' slots"
         case serverCPU = "a server's CPU"
         case fsync
@@ -40,6 +41,9 @@ package struct Bottleneck: Sendable, Encodable {
     /// A CPU that is busy for this share of a stage is full for a part of it.
     private static let saturated: Double = 0.85
 
+    /// A lock that is held for this share of the time has a queue. It is free while it passes to the next holder.
+    private static let queueing = 0.7
+
     /// From this share of a full machine on, the load generator takes much from what it measures.
     private static let intrusive: Double = 0.2
 
@@ -60,7 +64,8 @@ package struct Bottleneck: Sendable, Encodable {
         let causes = above.compactMap { saturation(in: $0, traits, idle) }
         // Other programs may fill the CPUs at any rate, and some causes show only well above the knee.
         let isBusy = causes.first?.kind == .machine || causes.first?.kind == .generator
-        let telling: [Kind] = [.errors, .deadWorker, .quota] + (causes.first?.kind == .machine ? [.slots] : [])
+        let telling: [Kind] =
+            [.errors, .deadWorker, .quota, .commitLock] + (causes.first?.kind == .machine ? [.slots] : [])
         if isBusy, let cause = causes.first(where: { telling.contains($0.kind) }) { return cause }
         return causes.first
             ?? waits(in: highest, traits, idle)
@@ -83,6 +88,9 @@ package struct Bottleneck: Sendable, Encodable {
         }
         if stage.retried * 100 > stage.due {
             return found(.errors, "\(stage.retried) of \(stage.due) had to be tried again")
+        }
+        if use.commitLock >= queueing {
+            return found(.commitLock, "strict writes held it alone for \(percent(use.commitLock)) of a second")
         }
         if stage.hasFollowUpBacklog {
             return found(.followUps, "they went on long after the last \(traits.kind.rawValue)")

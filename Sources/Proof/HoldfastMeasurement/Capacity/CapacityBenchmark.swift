@@ -91,6 +91,7 @@ package struct CapacityBenchmark: Sendable {
                 length = max(length * 3, min(grown, .seconds(Double(evidence.needed - evidence.samples + 1) / rate)))
             }
             let title = "\(BenchText.amount(rate)) \(traits.kind.rawValue) a second for \(length.shown) (\(phase))"
+            let start = runtime.wallTime
             var (operations, use) = try await view.showing(title, isNoted: true) {
                 try await runner.run(rate: rate, for: length, patience: max(patience, length * 5)) {
                     try await ResourceUse.during(meters, runtime, $0)
@@ -98,6 +99,7 @@ package struct CapacityBenchmark: Sendable {
             }
             try Task.checkCancellation()
             use.deadWorkers = try await runner.shared?.dead(among: workers) ?? []
+            use.commitLock = await runner.shared?.busiestCommitLock(since: start) ?? 0
             let stage = CapacityStage(
                 rate: rate, phase: phase, operations, use: use, kind: traits.kind, limit: limit, usual: usual,
                 followUps: (runner.followUps, idle.followUps))

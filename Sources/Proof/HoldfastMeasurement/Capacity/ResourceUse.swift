@@ -17,9 +17,12 @@ package struct ResourceUse: Sendable, Encodable {
     package var throttled: Double = 0
     /// The user's workers that have ended since the search began.
     package var deadWorkers: [String] = []
+    /// The commit lock of the busiest database, in its busiest second.
+    package var commitLock: Double = 0
 
     private enum CodingKeys: String, CodingKey {
         case server, generator, machine, throttled
+        case commitLock = "commit_lock"
         case busiestServer = "busiest_server"
         case generatorThread = "generator_thread"
     }

@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastAgents
 import HoldfastJobs
 import HoldfastProcess
 import HoldfastRedis
@@ -39,6 +40,12 @@ package struct SharedStore: Sendable {
             jobs.open += try await Queue(queue.name, client: client, keys: keys).scheduled().count { $0.due <= soon }
         }
         return jobs
+    }
+
+    /// See ``ResourceUse/commitLock``.
+    func busiestCommitLock(since start: WallTime) async -> Double {
+        let shares = try? await CommitLockLog(AgentRuns(client, keys: keys).store.first).shares(since: start)
+        return min(1, shares?.values.joined().max() ?? 0).thousandths
     }
 
     func workers() async throws(JobsError) -> Workers {

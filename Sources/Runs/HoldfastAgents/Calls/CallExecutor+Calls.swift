@@ -107,7 +107,8 @@ extension CallExecutor {
                     host.observe(.toolFailed(state.calls[index].wanted, context, message: message))
                 }
             case .poll(let wait):
-                guard machine.polled.isDue(state.calls.place(index)), let result = try await result(of: wait, index, order.tool)
+                guard machine.polled.isDue(state.calls.place(index)),
+                    let result = try await result(of: wait, index, order.tool)
                 else { return .wait }
                 observe(result.reads, index, order)
                 // Work that this run has cancelled, now or in an earlier generation, may owe that to a bug.
@@ -170,6 +171,9 @@ extension CallExecutor {
 
     mutating func ended(_ end: AttemptEnd, _ order: CallOrder) async throws(RunError) {
         observe(end, order)
+        if let use = end.attempt.context.access?.findings.withLock({ $0.commitLock }) {
+            CommitLockLog(store).add(use.held, in: use.database)
+        }
         if let verdict = end.attempt.context.access?.findings.withLock({ $0.verdict }),
             try await escalate(verdict, end.attempt.context.index, order)
         {

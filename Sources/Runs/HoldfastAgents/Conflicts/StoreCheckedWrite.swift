@@ -68,7 +68,9 @@ struct StoreCheckedWrite: Sendable {
             guard mayRepeat || outcome.isConflict else { return outcome }
             if let changed = access.findings.withLock({ $0.changed }) {
                 // The turn comes first, so that the results which the model gets are still true at its next write.
-                if takesTurns, !changed.isEmpty { turn = await take(Array(changed), beside: turn, as: waiter) }
+                if takesTurns, !changed.isEmpty {
+                    turn = await take(Array(changed), beside: turn, as: waiter, wait: .upTo(wait))
+                }
                 if let outcome = await verify(reads, planned.context) { return outcome }
                 rounds += 1
                 if rounds == Self.mostRounds { return access.refuse(Conflict(staleTags: Array(changed), among: reads)) }
@@ -79,7 +81,13 @@ struct StoreCheckedWrite: Sendable {
                     return outcome.isConflict ? access.refuse(conflict) : outcome
                 }
             } else {
-                if takesTurns { turn = await take(refusal.staleNames, beside: turn, as: waiter) }
+                // An attempt without a wait passes nobody who is in line.
+                if takesTurns, mayRepeat {
+                    turn = await take(refusal.staleNames, beside: turn, as: waiter, wait: .none)
+                }
+                let hasNoRival = takesTurns && mayRepeat && (turn != nil || nodes == nil)
+                access.findings.withLock { $0.hasNoRival = hasNoRival }
+                if takesTurns { turn = await take(refusal.staleNames, beside: turn, as: waiter, wait: .upTo(wait)) }
                 guard mayRepeat else { return access.refuse(Conflict(staleTags: refusal.staleNames, among: reads)) }
             }
             if Task.isCancelled { return .later(.until(runner.runtime.wallTime)) }
@@ -115,14 +123,15 @@ struct StoreCheckedWrite: Sendable {
     }
 
     /// Waits in line for the names. Returns nil if the run must try its luck without a turn.
-    private func take(_ names: [String], beside held: KeptLease?, as waiter: String) async -> KeptLease? {
+    private func take(_ names: [String], beside held: KeptLease?, as waiter: String, wait: LockWait) async -> KeptLease?
+    {
         let digests: [String] = Set(names).sorted().prefix(16).map { String(RunNames.digest($0).prefix(32)) }
         let wanted: [LockName] = digests.compactMap { try? LockName("holdfast/turn/\($0)") }.sorted()
         if let held, Set(wanted).isSubset(of: held.lease.names) { return held }
         await locks.release(place)
         guard let nodes else { return nil }
         return try? await locks.acquire(Set(wanted), for: place) { () async throws(LockError) -> KeptLease in
-            try await KeptLease(wanted, on: nodes, as: waiter, wait: .upTo(wait))
+            try await KeptLease(wanted, on: nodes, as: waiter, wait: wait)
         }
     }
 

@@ -30,6 +30,10 @@ package final class CallAccess: CallLocking {
         var conflict: Conflict?
         /// Whether the tool has got what it may ask for; see ``ToolError/asksAgain``.
         var isAgain: Bool = false
+        /// Whether it has asked for a turn that no other run had or wanted.
+        var hasNoRival = false
+        /// For how long its transaction has held the commit lock of a database alone.
+        var commitLock: (database: String, held: Duration)?
         /// The reads that a transaction repeats, and whether they have all passed just before it.
         var strictRule: StrictRule?
         var isVerified: Bool = false
@@ -98,6 +102,13 @@ package final class CallAccess: CallLocking {
     package var warning: String? { findings.withLock { $0.warning } }
 
     package var isAgain: Bool { findings.withLock { $0.isAgain } }
+
+    package var hasNoRival: Bool { findings.withLock { $0.hasNoRival } }
+
+    /// See ``CommitLockLog``.
+    package func report(commitLockOf database: String, held: Duration) {
+        findings.withLock { $0.commitLock = (database, held) }
+    }
 
     package var token: FencingToken? { findings.withLock { $0.lease?.token } }
 

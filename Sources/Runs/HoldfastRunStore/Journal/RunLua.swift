@@ -135,7 +135,7 @@ package enum RunLua {
                 'taker', taker or '')
               return queue, job
             end
-            local function jobState(id) return field($key.job(field)(run(id), 'job'), $field.status) end
+            local function jobState(id) return field($key.job(field(run(id), $run.job)), $field.status) end
             local function dropJob(id)
               local known = record(run(id), $run.job, $run.queue)
               for _, registry in ipairs({ 'scheduled', 'failed', 'canceled' }) do

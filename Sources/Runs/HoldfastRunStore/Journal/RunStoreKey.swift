@@ -60,6 +60,8 @@ package enum RunStoreKey: String, Sendable, CaseIterable {
     /// What the store knows about the outboxes of databases.
     case outbox
     case outboxMarks = "outbox:marks"
+    /// See ``CommitLockLog``.
+    case commitLock = "commit-lock"
 
     /// The names of the keys and the fields of runs in Lua, for a script that has the prefix in `P`.
     ///

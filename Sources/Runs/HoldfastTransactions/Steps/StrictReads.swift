@@ -45,10 +45,10 @@ final class StrictReads: Sendable {
         do { return try outcome.get() } catch { throw ToolError.rolledBack(after: error) }
     }
 
-    /// Repeats reads in a transaction that is open. Their locks are gone afterwards, but SERIALIZABLE remembers them.
-    /// - Returns: the digests by the names of the tags. It lacks the reads that this database does not know.
-    func digests(of tags: [String: String], on link: Link) async throws -> [String: String] {
-        try await outcomes(of: tags, on: link).mapValues { $0.reader.digest($0.outcome) }
+    /// Nil if this database does not know the read.
+    func digest(of tag: String, in round: inout ReadRound) async throws -> String? {
+        guard let (reader, input) = known(tag) else { return nil }
+        return reader.digest(try await round.call(reader, input))
     }
 
     /// Repeats reads on committed data, in a transaction of their own.
@@ -67,7 +67,9 @@ final class StrictReads: Sendable {
                 }
             }
             return try await connections.transaction(.reading, step: step) { link in
-                try await digests(of: try await own(link), on: link).mapValues { .result(digest: $0) }
+                try await outcomes(of: try await own(link), on: link).mapValues {
+                    .result(digest: $0.reader.digest($0.outcome))
+                }
             }
         }
     }
@@ -93,17 +95,15 @@ final class StrictReads: Sendable {
         return results
     }
 
+    /// The transaction is read-only, and ends after these reads.
     private func outcomes(
         of tags: [String: String], on link: Link
     ) async throws -> [String: (reader: Reader, outcome: Reader.Outcome)] {
         var outcomes: [String: (reader: Reader, outcome: Reader.Outcome)] = [:]
+        var round = ReadRound(of: tags.count, on: link, isInWrite: false)
         for (name, tag) in tags.sorted(by: { $0.key < $1.key }) {
             guard let (reader, input) = known(tag) else { continue }
-            try await link.run("SAVEPOINT holdfast_read")
-            try await link.run("SET LOCAL transaction_read_only = on")
-            outcomes[name] = (reader, try await reader.call(link, input))
-            try await link.run("ROLLBACK TO holdfast_read")
-            try await link.run("RELEASE holdfast_read")
+            outcomes[name] = (reader, try await round.call(reader, input))
         }
         return outcomes
     }

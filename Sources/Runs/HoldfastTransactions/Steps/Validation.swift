@@ -13,7 +13,7 @@ final class Validation {
     /// The tags of this database. Nil until a try has reached it.
     private var own: [String: String]?
     /// Whether the first check precedes the transaction, because a try has lost a race with its old snapshot.
-    private var checksAhead = false
+    private(set) var checksAhead = false
     /// The time for one round of repetitions. PostgreSQL ends a write that waits longer for its last check.
     private var limit = Duration.seconds(10)
     private var hasOverrun = false
@@ -36,17 +36,17 @@ final class Validation {
     }
 
     /// A stale decision does not reach the function. At SERIALIZABLE, PostgreSQL also learns of the reads here.
-    func beforeFunction(_ link: Link, database: String) async throws {
+    func beforeFunction(_ link: Link, database: String, idleLimit: Double?) async throws {
         if checksAhead { return }
         own = tags.filter { StrictRead.database(of: $0.value) == database }
-        let seconds = try await link.run(
-            "SELECT extract(epoch FROM CAST(current_setting('idle_in_transaction_session_timeout') AS interval))")
-        limit = seconds.flatMap(Double.init).map(Duration.seconds) ?? limit
-        try confirm(try await round(on: link))
+        limit = idleLimit.flatMap { $0 > 0 ? .seconds($0) : nil } ?? limit
+        try confirm(try await round(on: link, isInWrite: true))
     }
 
     /// Returns the tags that the write has changed, so that they are no conflict for its own author.
-    func afterFunction(_ link: Link) async throws -> [String: String] { changed(try await round(on: link)) }
+    func afterFunction(_ link: Link) async throws -> [String: String] {
+        changed(try await round(on: link, isInWrite: true))
+    }
 
     /// PostgreSQL can put only those writes in order that have made their first check inside. Others commit alone.
     func lockCommit(_ link: Link) async throws {
@@ -57,24 +57,27 @@ final class Validation {
     /// The second connection sees what others have committed while the function ran or waited for a lock.
     func beforeCommit(_ checker: Link) async throws {
         try await checker.ask("begin_check()")
-        try confirm(try await round(on: checker))
+        try confirm(try await round(on: checker, isInWrite: false))
     }
 
     /// Repeats each read once. A round that overruns ends the try, and the second one ends the attempt.
-    private func round(on link: Link) async throws -> [String: String] {
+    private func round(on link: Link, isInWrite: Bool) async throws -> [String: String] {
         var digests: [String: String] = [:]
         var times: [String: Duration] = [:]
+        var round = ReadRound(of: own?.count ?? 0, on: link, isInWrite: isInWrite)
         let end = runtime.now.advanced(by: limit)
         for (name, tag) in (own ?? [:]).sorted(by: { $0.key < $1.key }) where runtime.now < end {
             let start = runtime.now
-            do { digests[name] = try await reads.digests(of: [name: tag], on: link)[name] } catch let error as SQLError
-            {
+            do { digests[name] = try await reads.digest(of: tag, in: &round) } catch let error as SQLError {
                 // PostgreSQL also ends a transaction in which a function computes for that long.
                 if error.isLockTimeout || runtime.now < end { throw error }
             }
             times[name] = start.duration(to: runtime.now)
         }
-        guard runtime.now >= end, let slowest = times.max(by: { $0.value < $1.value })?.key else { return digests }
+        guard runtime.now >= end, let slowest = times.max(by: { $0.value < $1.value })?.key else {
+            try await round.end()
+            return digests
+        }
         // The worker may only have been paused.
         defer { hasOverrun = true }
         if hasOverrun, !step.allowsCommit([slowest: .slow]) { throw Unconfirmed(names: []) }

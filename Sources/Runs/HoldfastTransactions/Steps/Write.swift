@@ -34,6 +34,10 @@ final class Write {
     private var database: String?
     /// Whether a try has got as far as its commit.
     private var hasStored: Bool = false
+    /// Since when the current try has held the commit lock alone.
+    private var lockedAlone: Instant?
+
+    private var runtime: any Runtime { connections.runs.client.runtime }
 
     init(_ writer: Writer, _ input: JSONValue, step: ToolContext, store: String, in database: Database) {
         self.writer = writer
@@ -53,6 +57,9 @@ final class Write {
             if (error as? ToolError)?.outcome == .unknown { throw error }
             guard let stored = try await settle(after: error) else { throw Self.verdict(on: error) }
             committed = try result(of: stored)
+        }
+        if let database, let lockedAlone {
+            step.access?.report(commitLockOf: database, held: lockedAlone.duration(to: runtime.now))
         }
         if let database { step.resultType?.value = ["receipts": JSONValue(texts: [database: origin.key])] }
         // The write has taken effect by now. Without its tag, its author has a conflict at worst.
@@ -91,17 +98,23 @@ final class Write {
     /// One try. Each error must roll the transaction back.
     private func make(_ opened: Link, checker: Link? = nil) async throws -> Committed {
         var link: Link = opened
-        let began: JSONValue = try await link.ask("begin_step(\(origin.key), \(writer.name), \(step.attempt), '[]')")
+        lockedAlone = nil
+        let began: JSONValue = try await link.ask(
+            """
+            begin_step(\(origin.key), \(writer.name), \(step.attempt), '[]') || jsonb_build_object('idle_limit',
+            extract(epoch FROM CAST(current_setting('idle_in_transaction_session_timeout') AS interval)))
+            """)
         let database: String = began["identity"]?.string ?? ""
         self.database = database
         if let taken = began["taken"], taken != .null { return try result(of: taken) }
         if let seconds = try? began["lock_timeout"]?.decoded(as: Double.self) {
-            link.ownTimeout = connections.runs.client.runtime.now.advanced(by: .seconds(seconds))
+            link.ownTimeout = runtime.now.advanced(by: .seconds(seconds))
         }
         try await origin.begin(link, database: database)
         step.reportedStarts?.reset()
 
-        try await validation?.beforeFunction(link, database: database)
+        try await validation?.beforeFunction(
+            link, database: database, idleLimit: try? began["idle_limit"]?.decoded(as: Double.self))
         let value: JSONValue
         do { value = try await countingRows(link) { try await callFunction(link) } } catch let refusal as Refusal {
             // The function may have seen what the author has not. That is a conflict, and no error of the call.
@@ -116,6 +129,7 @@ final class Write {
 
         if let checker, let validation {
             try await validation.lockCommit(link)
+            if validation.checksAhead || choice.level != .serializable { lockedAlone = runtime.now }
             try await connections.setUp(checker)
             try await validation.beforeCommit(checker)
         }
@@ -170,6 +184,10 @@ final class Write {
             "end_step(\(origin.key), \(transaction), \(result), \(Self.digests(names)))")
         guard contended == [] else {
             throw Contended(names: names.filter { contended.array?.contains(Self.digest($0)) == true })
+        }
+        if step.access?.hasNoRival == true {
+            let changed = Self.digests(Array(committed.tags.keys))
+            try await link.run("DELETE FROM holdfast.contended WHERE jsonb_exists(CAST(\(changed) AS jsonb), name)")
         }
         try await origin.end(link, result: result)
     }
