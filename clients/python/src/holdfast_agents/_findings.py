@@ -37,6 +37,10 @@ class Findings:
     """Goes with each run that the call starts, so that the switches and caps of its agent reach that run."""
     count_rows: str | None = None
     """Under a cap on rows, the statement that counts them."""
+    has_no_rival: bool = False
+    """Whether the attempt has asked for a turn that no other run had or wanted."""
+    commit_lock: dict[str, Any] | None = None
+    """For how many `seconds` the call has held the commit lock of a `database` alone."""
     receipts: dict[str, str] = field(default_factory=dict)
     """The idempotency key of the call's last write in each database."""
     reported: dict[str, str] = field(default_factory=dict)
@@ -53,6 +57,7 @@ class Findings:
         expected = event.get("tags", [])
         findings = cls(effect, bool(tags), expected, "checked" in event, "again" in event, tags == "strict", check)
         findings.may_have_acted = "may_have_acted" in event
+        findings.has_no_rival = "no_rival" in event
         findings.origin = event.get("origin")
         findings.started_in = event.get("started_in")
         findings.count_rows = event.get("count_rows")
@@ -75,4 +80,6 @@ class Findings:
             answer = answer | {"type": answer.get("type", {}) | self.watch.facts}
         if self.receipts:
             answer = answer | {"type": answer.get("type", {}) | {"receipts": self.receipts}}
+        if self.commit_lock is not None:
+            answer = answer | {"commit_lock": self.commit_lock}
         return answer | {"tags": self.reported} if self.reported else answer

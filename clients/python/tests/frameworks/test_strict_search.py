@@ -76,7 +76,7 @@ def seeds_with(shape, words=""):
     return itertools.islice((seed for seed, one in groups if one.shape == shape and words in str(one.programs)), 400)
 
 
-async def nothing(*_):
+async def nothing(*_, **__):
     return {}
 
 

@@ -14,8 +14,8 @@ from .._blocking import pause
 from ..calls import current_call
 from ..errors import Unavailable
 from ._drivers import Statement
-from ._errors import Progress, is_outage, is_race, was_cut_off
-from ._links import Driver, Link, Mode
+from ._errors import Progress, Restart, is_outage, is_race, was_cut_off
+from ._links import Driver, Link, Mode, Rollback
 
 T = TypeVar("T")
 _log: logging.Logger = logging.getLogger("holdfast_agents")
@@ -75,6 +75,8 @@ class Connections:
                         raise
                     _log.exception("%s has committed, but one of its commit hooks has failed", call.name)
                     return value
+                if isinstance(error, Restart):
+                    continue
                 if is_race(error):
                     await pause(random.uniform(0, min(0.2, 0.001 * 2**tries)), self.blocks)
                     has_lost_race = True
@@ -97,24 +99,47 @@ class Connections:
 
     @asynccontextmanager
     async def _transaction(self, mode: Mode, has_checker: bool) -> AsyncIterator[Link]:
-        async with AsyncExitStack() as hooks, AsyncExitStack() as stack, AsyncExitStack() as opening:
+        async with (
+            AsyncExitStack() as hooks,
+            AsyncExitStack() as later,
+            AsyncExitStack() as stack,
+            AsyncExitStack() as opening,
+        ):
             if (link := self.joined) is not None:
                 await stack.enter_async_context(self._alone())
-                await stack.enter_async_context(link.savepoint())
+                await stack.enter_async_context(link.discarded() if mode == "read" else link.savepoint())
             else:
                 if has_checker:
                     # Steps that each held one connection and waited for another could use up the pool between them.
                     await opening.enter_async_context(self._alone())
-                link = await stack.enter_async_context(self._driver.transaction(mode))
+                link = await stack.enter_async_context(
+                    self._reading() if mode == "read" else self._driver.transaction(mode)
+                )
             await hooks.enter_async_context(link.commit_hooks())
             await self.set_up(link)
             if has_checker and link is not self.joined:
                 # These statements also make PgBouncer assign its connections now.
                 link.idle_limit = float(await link.query(_BOUND_WAIT))
-                link.checker = await stack.enter_async_context(self._driver.transaction("read"))
+                # The commit lock need not wait for the end of the second transaction.
+                owner = stack if self._driver.nests_transactions else later
+                link.checker = await owner.enter_async_context(self._reading())
                 await link.checker.query(_ALLOW_WAIT)
+                later.callback(link.note_end)
             await opening.aclose()
             yield link
+
+    @asynccontextmanager
+    async def _reading(self) -> AsyncIterator[Link]:
+        """Ends with a rollback, whose own error says nothing: the write beside it may have committed."""
+        is_done = False
+        try:
+            async with self._driver.transaction("read") as link:
+                yield link
+                is_done = True
+                raise Rollback
+        except Exception:
+            if not is_done:
+                raise
 
     @asynccontextmanager
     async def _alone(self) -> AsyncIterator[None]:

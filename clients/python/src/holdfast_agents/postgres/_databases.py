@@ -187,7 +187,9 @@ class BaseDatabase:
 
     @contextmanager
     def _joined(self, connection: Any) -> Iterator[None]:
-        earlier, self._connections.joined = self._connections.joined, self._driver.link(connection)
+        link = self._driver.link(connection)
+        link.is_joined = True
+        earlier, self._connections.joined = self._connections.joined, link
         try:
             yield
         finally:

@@ -48,7 +48,15 @@ class DjangoLink(Link):
     def savepoint(self) -> AbstractAsyncContextManager[Any]:
         return entered(self._atomic())
 
-    async def call(self, body: Body, watch: Watch | None, writes: bool) -> Any:
+    def count_hooks(self) -> int:
+        return len(self.connection.run_on_commit)
+
+    async def roll_back_to(self, savepoint: str, hooks: int) -> None:
+        self.connection.set_rollback(False)
+        del self.connection.run_on_commit[hooks:]
+        await super().roll_back_to(savepoint, hooks)
+
+    async def call(self, body: Body, watch: Watch | None, writes: bool, may_roll_back: bool = False) -> Any:
         if open_transaction.get() is not None and (routers := _db.router.routers) and _PRIMARY not in routers:
             _db.router.routers = [_PRIMARY, *routers]
         with _using(self.connection), ExitStack() as wrappers:
@@ -98,6 +106,7 @@ class DjangoLink(Link):
 
 class DjangoDriver(Driver):
     blocks = True
+    nests_transactions = True
 
     def __init__(self, alias: str) -> None:
         self._alias = alias
@@ -125,6 +134,7 @@ class DjangoDriver(Driver):
                         bounds.enter_context(bounded_silence(connection.connection))
                     await link.set_level(mode)
                     connection.on_commit(lambda: setattr(link, "has_committed", True))
+                    connection.on_commit(link.note_end)
                     # The later commit hooks are the application's own work.
                     connection.on_commit(bounds.close)
                     yield link

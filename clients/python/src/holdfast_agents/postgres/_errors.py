@@ -62,6 +62,10 @@ _LIBRARIES: frozenset[str] = frozenset({"asyncpg", "django", "psycopg", "psycopg
 _TIMEOUTS: frozenset[str] = frozenset({"55P03", "25P03"})
 
 
+class Restart(Exception):
+    """The transaction has ended without a commit, and the next try knows better."""
+
+
 @dataclass
 class Progress:
     """How far a transaction has got, which decides whose fault an error is."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import json
 import math
+import time
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcontext, suppress
@@ -31,7 +32,7 @@ class Link(ABC):
 
     def __init__(self, connection: Any, blocks: bool) -> None:
         self.connection, self.blocks = connection, blocks
-        self.query = querying(connection, blocks)
+        self._query = querying(connection, blocks)
         self.progress = Progress()
         self.checker: Link | None = None
         """A second connection in a reading transaction, which has no snapshot until its first query."""
@@ -39,6 +40,10 @@ class Link(ABC):
         """The seconds for which the server lets this transaction wait for its checker."""
         self.has_committed: bool = False
         """Is set before the application's commit hooks are called."""
+        self.is_joined: bool = False
+        """Whether the transaction is that of a test, which goes on after the step."""
+        self.ended_at: float | None = None
+        """The monotonic time at which the transaction has ended, and with it its locks."""
 
     @property
     @abstractmethod
@@ -51,6 +56,24 @@ class Link(ABC):
         """A block that ends after the transaction does."""
         return nullcontext()
 
+    def note_end(self) -> None:
+        self.ended_at = self.ended_at or time.monotonic()
+
+    async def query(self, statement: Statement) -> Any:
+        return await self._query(statement)
+
+    async def run(self, *statements: str) -> None:
+        """Send statements without parameters in one round trip."""
+        await self.query(Statement("; ".join(statements)))
+
+    def count_hooks(self) -> int:
+        """How many commit hooks the library keeps for the connection."""
+        return 0
+
+    async def roll_back_to(self, savepoint: str, hooks: int) -> None:
+        """For a savepoint of which the library does not know. `hooks` is `count_hooks` from before it."""
+        await self.run(f"ROLLBACK TO {savepoint}")
+
     async def ask(self, function: str, **arguments: object) -> Any:
         return json.loads(await self.query(call_of(function, **arguments)) or "null")
 
@@ -59,21 +82,24 @@ class Link(ABC):
         """Rolls back if the block raises."""
 
     @abstractmethod
-    async def call(self, body: Body, watch: Watch | None, writes: bool) -> Any:
-        """Call the function with a session that has no cached rows, and send what it has left there."""
+    async def call(self, body: Body, watch: Watch | None, writes: bool, may_roll_back: bool = False) -> Any:
+        """Call the function with a session that has no cached rows, and send what it has left there.
+
+        With `may_roll_back`, the session of a read gets savepoints of its own, like that of a write.
+        """
 
     @asynccontextmanager
     async def discarded(self) -> AsyncIterator[None]:
         """A block whose locks are gone afterwards."""
-        with suppress(_Discard):
+        with suppress(Rollback):
             async with self.savepoint():
                 yield
-                raise _Discard
+                raise Rollback
 
     @asynccontextmanager
     async def read_only(self) -> AsyncIterator[None]:
         async with self.discarded():
-            await self.query(Statement("SET LOCAL transaction_read_only = on"))
+            await self.run("SET LOCAL transaction_read_only = on")
             yield
 
     async def set_level(self, mode: Mode) -> None:
@@ -88,6 +114,8 @@ class Link(ABC):
 class Driver(ABC):
     blocks: bool | None = None
     """None if the library could do both, and the first tool decides."""
+    nests_transactions: bool = False
+    """Whether two transactions must end in the reverse order of their beginnings."""
 
     @abstractmethod
     def transaction(self, mode: Mode) -> AbstractAsyncContextManager[Link]:
@@ -108,8 +136,8 @@ class Driver(ABC):
         """For a connection whose transaction belongs to a test."""
 
 
-class _Discard(Exception):
-    pass
+class Rollback(Exception):
+    """Makes a transaction or a savepoint roll back although nothing has failed."""
 
 
 @asynccontextmanager

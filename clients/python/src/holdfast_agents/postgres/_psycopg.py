@@ -28,7 +28,7 @@ class PsycopgLink(Link):
     def savepoint(self) -> AbstractAsyncContextManager[Any]:
         return entered(self.connection.transaction())
 
-    async def call(self, body: Body, watch: Watch | None, writes: bool) -> Any:
+    async def call(self, body: Body, watch: Watch | None, writes: bool, may_roll_back: bool = False) -> Any:
         _watch_cursors()
         return await self._returned(body(self.connection))
 

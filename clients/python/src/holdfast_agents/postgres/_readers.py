@@ -20,10 +20,10 @@ from ._check import Sighting
 from ._client_errors import marking_client_errors
 from ._comparing import compared, differing_field, has_unnamed_items
 from ._drivers import is_of, sqlstate
-from ._errors import is_outage, is_race
+from ._errors import Restart, is_outage, is_race
 from ._links import Link
 from ._reads import MOST_ROWS, Note, digest, read_name, row_tag
-from ._statements import Escaped, Statements
+from ._statements import Escaped, Statements, TransactionEnded
 from ._watch import Watch
 
 _LONGEST_ARGUMENTS: int = 2048
@@ -47,18 +47,26 @@ class Reader:
         self.name, self.function, self._invoke, self._paths = name, function, invoke, paths
         self.is_strict = is_strict
         self.browses = browses
+        self._rolls_back = False
+        """Whether the function has once rolled its session back, so that its repetitions need savepoints."""
         self._kept: OrderedDict[str, Mapping[str, Any]] = OrderedDict()
         self._lock: threading.Lock = threading.Lock()
 
-    async def call(self, link: Link, arguments: Mapping[str, Any], watch: Watch | None) -> Outcome:
+    async def call(self, link: Link, arguments: Mapping[str, Any], watch: Watch | None, is_repeated: bool = False) -> Outcome:
         """An error such as "not found" is something that the caller learns. An outage is not."""
         link.progress.has_called = True
-        statements = Statements(self.name, link.driver_connection, is_strict=self.is_strict, writes=False)
+        statements = Statements(self.name, link.driver_connection, is_strict=self.is_strict, writes=False, is_repeated=is_repeated)
         given = arguments if current_call() is None else fresh(arguments)
+        may_roll_back = is_repeated and self._rolls_back or link.is_joined and watch is None
         try:
             with statements.watched(), marking_client_errors(link.driver_connection):
-                value = await link.call(lambda handle: self._invoke(handle, given), watch, writes=False)
+                value = await link.call(lambda handle: self._invoke(handle, given), watch, False, may_roll_back)
             return Outcome(value, is_volatile=statements.is_volatile)
+        except TransactionEnded:
+            if may_roll_back:
+                raise Escaped(f"the read {self.name} has ended its transaction: roll back only its session") from None
+            self._rolls_back = True
+            raise Restart from None
         except Exception as error:
             if is_outage(error) or is_race(error) or link.progress.must_wait(error) or isinstance(error, Escaped):
                 raise

@@ -13,7 +13,7 @@ from sqlalchemy import event, orm
 from .._strict_reads import open_transaction
 from ..errors import Invalid
 from . import _statements
-from ._drivers import is_of
+from ._drivers import Statement, is_of, querying
 from ._errors import spoils_connection
 from ._keepalives import bounded_silence
 from ._links import LEVELS, Body, Driver, Link, Mode, entered
@@ -29,10 +29,23 @@ class SQLAlchemyLink(Link):
         self._sessions = sessions
         self._blocking: Any = connection if blocks else connection.sync_connection
         self._hooks: list[SessionHooks] = []
+        self._has_begun = False
 
     @property
     def driver_connection(self) -> Any:
         return self._blocking.connection.driver_connection
+
+    async def query(self, statement: Statement) -> Any:
+        """Only the first statement passes SQLAlchemy, which then begins the transaction, or finds its pool dead."""
+        if not self._has_begun:
+            self._has_begun = True
+        elif is_of(driver := self.driver_connection, "psycopg", "Connection", "AsyncConnection"):
+            return await querying(driver, self.blocks)(statement)
+        elif statement.parameters is None and is_of(driver, "asyncpg", "Connection"):
+            # SQLAlchemy prepares each text, which can then have only one statement.
+            await driver.execute(statement.text)
+            return None
+        return await super().query(statement)
 
     @asynccontextmanager
     async def commit_hooks(self) -> AsyncIterator[None]:
@@ -50,10 +63,10 @@ class SQLAlchemyLink(Link):
     def savepoint(self) -> AbstractAsyncContextManager[Any]:
         return entered(self.connection.begin_nested())
 
-    async def call(self, body: Body, watch: Watch | None, writes: bool) -> Any:
+    async def call(self, body: Body, watch: Watch | None, writes: bool, may_roll_back: bool = False) -> Any:
         # With a savepoint, the session's own commit and rollback cannot end the step's transaction. A read has none,
         # because its locks must outlast the session.
-        mode = "create_savepoint" if writes else "rollback_only"
+        mode = "create_savepoint" if writes or may_roll_back else "rollback_only"
         connection = self._blocking
         async with entered(self._sessions(bind=self.connection, join_transaction_mode=mode)) as session:
             if watch is None:

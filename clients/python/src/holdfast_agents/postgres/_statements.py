@@ -45,7 +45,7 @@ class TransactionEnded(Error):
 class Statements:
     """`connection` is that of the driver, which lies below those of the ORMs."""
 
-    def __init__(self, name: str, connection: Any, *, is_strict: bool, writes: bool) -> None:
+    def __init__(self, name: str, connection: Any, *, is_strict: bool, writes: bool, is_repeated: bool = False) -> None:
         self.takes_locks: bool = False
         self.is_volatile: bool = False
         """Whether a read has used the server's clock or random numbers."""
@@ -53,6 +53,7 @@ class Statements:
         self._connection = connection
         self._is_strict = is_strict
         self._writes = writes
+        self._must_not_end = writes or is_repeated
         self._is_open = True
         self._mistake: Escaped | None = None
 
@@ -102,7 +103,7 @@ class Statements:
 
     @property
     def _has_ended(self) -> bool:
-        if not self._writes:
+        if not self._must_not_end:
             return False
         if hasattr(self._connection, "is_in_transaction"):  # asyncpg
             return not self._connection.is_closed() and not self._connection.is_in_transaction()

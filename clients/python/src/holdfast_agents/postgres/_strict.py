@@ -15,6 +15,7 @@ from ._connections import Connections
 from ._drivers import Statement
 from ._errors import timeouts_as_outages, was_cut_off
 from ._links import Link
+from ._read_rounds import ReadRound
 from ._readers import Outcome, Reader
 from ._reads import digest
 
@@ -90,15 +91,23 @@ class StrictReads:
         async def make(link: Link) -> Results:
             database = await link.ask("begin_check")
             own = {name: tag for name, tag in tags.items() if StrictRead.parse(tag).database == database}
-            return await self._explained(link, own) if explains else await self.results(link, own)
+            if explains:
+                return await self._explained(link, own)
+            outcomes = await self._outcomes(link, own)
+            return {name: {"digest": reader.digest(outcome)} for name, (reader, outcome) in outcomes.items()}
 
         with timeouts_as_outages():
             return await self._connections.transact("read", make, has_checker=explains)
 
     async def unstable_field(self, tags: Mapping[str, str], outcome: Outcome) -> str | None:
         """The field in which a read differs twice more at once. It is empty for the result as a whole."""
+
+        async def make(link: Link) -> dict[str, tuple[Reader, Outcome]]:
+            await link.ask("begin_check")
+            return await self._outcomes(link, tags)
+
         for _ in range(2):
-            repeated = await self._connections.transact("read", lambda link: self._outcomes(link, tags))
+            repeated = await self._connections.transact("read", make)
             if not repeated:
                 return None
             [(reader, newer)] = repeated.values()
@@ -108,9 +117,10 @@ class StrictReads:
             outcome = newer
         return field
 
-    async def results(self, link: Link, tags: Mapping[str, str]) -> Results:
-        outcomes = await self._outcomes(link, tags)
-        return {name: {"digest": reader.digest(outcome)} for name, (reader, outcome) in outcomes.items()}
+    async def digest(self, tag: str, read_round: ReadRound) -> str | None:
+        """None if the read cannot be repeated here."""
+        repeated = await self._outcome(tag, read_round)
+        return repeated and repeated[0].digest(repeated[1])
 
     async def _explained(self, link: Link, tags: Mapping[str, str]) -> Results:
         if link.checker is not None:
@@ -130,22 +140,24 @@ class StrictReads:
         return results
 
     async def _outcomes(self, link: Link, tags: Mapping[str, str]) -> dict[str, tuple[Reader, Outcome]]:
-        outcomes: dict[str, tuple[Reader, Outcome]] = {}
-        for name, tag in tags.items():
-            read = StrictRead.parse(tag)
-            if (reader := self._readers.get(read.tool)) is None or (arguments := read.restored(reader)) is None:
-                continue
-            try:
-                async with link.discarded():
-                    outcome = await reader.call(link, arguments, None)
-            except Exception as error:
-                # A missing column is no reason to wait if the author has read just that error.
-                if not tag.startswith(reader.digest(outcome := Outcome(error=error))):
-                    raise
-            if outcome.error is not None and was_cut_off(outcome.error):
-                raise outcome.error
-            outcomes[name] = (reader, outcome)
-        return outcomes
+        read_round = ReadRound(link, len(tags), is_last=not link.is_joined)
+        outcomes = {name: await self._outcome(tag, read_round) for name, tag in tags.items()}
+        await read_round.end()
+        return {name: outcome for name, outcome in outcomes.items() if outcome is not None}
+
+    async def _outcome(self, tag: str, read_round: ReadRound) -> tuple[Reader, Outcome] | None:
+        read = StrictRead.parse(tag)
+        if (reader := self._readers.get(read.tool)) is None or (arguments := read.restored(reader)) is None:
+            return None
+        try:
+            outcome = await read_round.call(reader, arguments)
+        except Exception as error:
+            # A missing column is no reason to wait if the author has read just that error.
+            if not tag.startswith(reader.digest(outcome := Outcome(error=error))):
+                raise
+        if outcome.error is not None and was_cut_off(outcome.error):
+            raise outcome.error
+        return reader, outcome
 
 
 def strict_tags(expected: list[dict[str, str]]) -> dict[str, str]:

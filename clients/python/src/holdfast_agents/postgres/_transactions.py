@@ -40,7 +40,7 @@ class Transactions:
         # No author sees the result of a plain call, or of a read inside a write.
         seen = call if call is not None and call._findings.uses_tags and call._findings.effect == "pure" else None
 
-        async def make(link: Link) -> None:
+        async def make(link: Link) -> tuple[Outcome, dict[str, str]]:
             tags: dict[str, str] = {}
             if seen is not None and reader.is_strict:
                 # The engine repeats a whole call to have its arguments kept again.
@@ -51,12 +51,9 @@ class Transactions:
                 outcome = await reader.call(link, arguments, watch := Watch())
                 if seen is not None and not seen._is_repeat:
                     tags = await reader.tags(link, arguments, outcome, watch, may_have_secrets=bool(seen.context))
-            raise _Finished(outcome, tags)
+            return outcome, tags
 
-        try:
-            await self._connections.transact("read", make)
-        except _Finished as finished:
-            outcome, tags = finished.outcome, finished.tags
+        outcome, tags = await self._connections.transact("read", make)
         if seen is not None and not seen._is_repeat:
             seen._findings.reported.update(tags)
             if outcome.error is not None:
@@ -86,6 +83,7 @@ class Transactions:
             reads=[read for tags in findings.expected for read in Read.parse(tags)],
             fences=[guard_statement(name, call.token, None, None) for name in sorted(call.locks)],
             has_turn=findings.is_again or number > 0,
+            has_no_rival=findings.has_no_rival,
         )
         if writer.is_strict and findings.check is not None and (strict := strict_tags(findings.expected)):
             write.validation = Validation(writer.name, self._strict_reads, strict, findings.check)
@@ -107,6 +105,7 @@ class Transactions:
                     error.step = writer.name
                 raise
             value, tags = write.result_of(stored)
+        findings.commit_lock = write.commit_lock
         if write.database and write.key:
             findings.receipts[write.database] = write.key
         if findings.uses_tags:
@@ -131,14 +130,6 @@ class Transactions:
 
         stored = await self._connections.transact("plain", refuse)
         return None if stored is None or "refused" in stored else stored
-
-
-class _Finished(Exception):
-    """Ends a read with a rollback, which also works after a statement has failed."""
-
-    def __init__(self, outcome: Outcome, tags: dict[str, str]) -> None:
-        self.outcome = outcome
-        self.tags = tags
 
 
 def _note_instability(call: Call, reader: Reader, field: str | None) -> None:

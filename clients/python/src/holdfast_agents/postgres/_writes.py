@@ -35,6 +35,10 @@ from ._validation import Unprepared, Validation
 from ._watch import Watch
 
 _OTHER_TRANSACTION: str = "2D000"
+_END_CONTENTION: str = (
+    "WITH ended AS (DELETE FROM holdfast.contended WHERE jsonb_exists(CAST(CAST(:names AS text) AS jsonb), name)) "
+    "SELECT 1"
+)
 # The schema of release 0.4.0 does not tell its timeout.
 _EARLIER_LOCK_TIMEOUT: float = 30.0
 
@@ -92,10 +96,21 @@ class Write:
     row_count: RowCount | None = None
     fences: list[Statement] = field(default_factory=list)
     has_turn: bool = True
+    has_no_rival: bool = False
+    """Whether no other run has wanted the turn, so that later writes need none."""
     has_stored: bool = False
     """Whether a try has got as far as its commit."""
     doubted: set[Read] = field(default_factory=set)
     """The reads that earlier tries have found to be in doubt."""
+    _locked: tuple[Link, float] | None = None
+    """The current try's connection and the monotonic time, once it holds the commit lock alone."""
+
+    @property
+    def commit_lock(self) -> dict[str, Any] | None:
+        """For the engine: how long the write has held the commit lock alone."""
+        if self._locked is None or (end := self._locked[0].ended_at) is None:
+            return None
+        return {"database": self.database, "seconds": end - self._locked[1]}
 
     async def commit(self) -> tuple[Any, dict[str, str]]:
         """Return the result, and the tags that the write has changed."""
@@ -125,6 +140,7 @@ class Write:
 
     async def _try(self, link: Link, level: Level) -> tuple[Any, dict[str, str]]:
         """Each exception must roll the transaction back."""
+        self._locked = None
         rows = AuthorsRows(self.reads)
         request, wanted = self.writer.name, rows.wanted
         with timeouts_as_outages() if link.checker else nullcontext():
@@ -173,6 +189,8 @@ class Write:
             await self._store(link, began["transaction"], json.dumps([data, shape, tags]), tags)
             if link.checker is not None:
                 await (self.validation.lock_commit(link) if self.validation else link.ask("lock_commit"))
+                if level.mode != "write" or self.validation is not None and self.validation.checks_ahead:
+                    self._locked = (link, time.monotonic())
                 await self._check_committed(link.checker, check, None if level.mode == "write" else write)
         self.has_stored = True
         return value, tags
@@ -227,6 +245,8 @@ class Write:
             raise
         if contended:
             raise Contended(names=[names[name] for name in contended])
+        if self.has_no_rival:
+            await link.query(Statement(_END_CONTENTION, {"names": json.dumps([digest(name) for name in tags])}))
         if self.origin is not None:
             await self.origin.end(link, result)
 
@@ -235,7 +255,7 @@ class Write:
         await self.connections.set_up(checker)
         await checker.ask("begin_check")
         if self.validation is not None:
-            await self.validation.before_commit(checker)
+            await self.validation.before_commit(checker, is_last=write is None or not check.reads)
         if write is not None and check.reads:
             rows = AuthorsRows(check.reads)
             latest = rows.check(check.store, await checker.ask("look", wanted=rows.wanted))
