@@ -11,7 +11,7 @@ import pytest
 README = (Path(__file__).parents[3] / "README.md").read_text()
 EXAMPLES = re.findall(r"Save\sthis\sas\s`(\S+)`,\sand\srun\s`(.+?)`.*?```python\n(.*?)```", README, re.DOTALL)
 # The first two blocks build and install. ReadmeTests.swift runs the example in Swift.
-_, _, COMMANDS = re.findall(r"```sh\n(.*?)```", README, re.DOTALL)
+_, _, JOB, COMMANDS = re.findall(r"```sh\n(.*?)```", README, re.DOTALL)
 
 
 @pytest.fixture
@@ -36,6 +36,7 @@ def test_each_example_works_after_those_above_it(run, tmp_path):
         (tmp_path / name).write_text(code)
     agent, clerks, race = [command for _, command, _ in EXAMPLES]
 
+    assert "operator.add" in run(f"({JOB}) 2>&1")
     assert run(agent) == "refunding order 7\nDone.\nDone.\n"
     assert run(clerks) == "the order has changed\nrefunds: 1\n"
     assert "RaceFound: Expired lease" in run(race, status=1)

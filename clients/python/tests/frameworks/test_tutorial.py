@@ -8,7 +8,6 @@ import sys
 from pathlib import Path
 
 import pytest
-from postgres_server import PostgresServer
 from releases import free_port
 
 ROOT: Path = Path(__file__).parents[4]
@@ -21,6 +20,14 @@ pip() { :; }
 pytest() { PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 python -m pytest -p holdfast_agents.testing.plugin "$@"; }
 uvicorn() { exec python -m uvicorn "$@"; }
 trap 'kill $(jobs -pr) 2>/dev/null || :; wait; holdfast cluster down --quiet || :' EXIT
+"""
+AUDIT: str = """
+python - <<END
+import psycopg
+query = psycopg.connect("$DATABASE_URL").execute
+print("credit", *query("SELECT sum(credit) FROM orders").fetchone())
+print(*(row[0] for row in query("SELECT reference FROM ledger WHERE reference LIKE 'refund/%' ORDER BY id")))
+END
 """
 
 
@@ -46,20 +53,19 @@ def test_each_excerpt_is_in_the_example(page: Path) -> None:
         assert any(excerpt in source for source in sources), excerpt
 
 
-def test_the_commands_print_what_the_pages_show(postgres_server: PostgresServer, tmp_path: Path) -> None:
-    script = PRELUDE + "\n".join(map(commands, PAGES))
-    script = script.replace("createdb shop", "createdb tutorial").replace(":///shop", ":///tutorial")
+def test_the_commands_print_what_the_pages_show(tmp_path: Path) -> None:
+    script = PRELUDE + "\n".join(map(commands, PAGES)) + AUDIT
     script = re.sub(r"undo-[0-9a-f]{12}", "$(grep -oE 'undo-[0-9a-f]{12}' printed | tail -1)", script)
     ports = {"8000": str(free_port()), "7700": str(free_port())}
     script = re.sub(r"\b(8000|7700)\b", lambda port: ports[port[0]], script)
     program = Path(os.environ["HOLDFAST_PROGRAM"])
-    folders = [Path(sys.executable).parent, program.parent, postgres_server.programs, os.environ["PATH"]]
+    folders = [Path(sys.executable).parent, program.parent, os.environ["PATH"]]
     variables = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
-    variables.update(PATH=os.pathsep.join(map(str, folders)), PGHOST=str(postgres_server.directory))
-    variables.update(PGPORT="5432", PGUSER="postgres")
+    variables.update(PATH=os.pathsep.join(map(str, folders)))
+    shell = re.findall(r"^holdfast cluster postgres .*", PAGES[1].read_text(), re.MULTILINE)[0].split()
 
     with (tmp_path / "printed").open("w") as output:
-        command = ["timeout", "480", "bash", "-c", script]
+        command = ["timeout", "480", *shell, "-c", script]
         ended = subprocess.run(command, cwd=tmp_path, env=variables, stdout=output, stderr=output, check=False)
 
     printed = (tmp_path / "printed").read_text()
@@ -69,7 +75,4 @@ def test_the_commands_print_what_the_pages_show(postgres_server: PostgresServer,
     for piece in re.split("[\n…]", shown):
         assert piece in rest, f"{piece!r} is missing or out of order in:\n{printed}"
         rest = rest[rest.index(piece) + len(piece) :]
-    with postgres_server.connect("tutorial") as connection:
-        assert connection.execute("SELECT sum(credit) FROM orders").fetchone() == (0,)
-        refunds = connection.execute("SELECT reference FROM ledger WHERE reference LIKE 'refund/%' ORDER BY id")
-        assert refunds.fetchall() == [("refund/17",), ("refund/19",)]
+    assert "credit 0\nrefund/17 refund/19\n" in rest
