@@ -144,6 +144,14 @@ import Testing
         #expect(bottleneck([stage(100)], roundTrip: 0.005, sync: 0.005) == .slots)
     }
 
+    @Test func aBusyCommitLockExplainsFullSlotsAndFullCPUs() {
+        var locked = use(machine: 1)
+        locked.commitLock = 0.9
+        #expect(bottleneck([stage(100, kind: .runs, use: locked)], .runs) == .commitLock)
+        locked.commitLock = 0.3
+        #expect(bottleneck([stage(100, kind: .runs, use: locked)], .runs) == .slots)
+    }
+
     @Test func locksWaitForEachOtherOrForAClient() {
         let contended = stage(60, slots: 1, work: 0.02, kind: .locks, use: use(machine: 1))
         #expect(bottleneck([contended], .locks, alone: 0.02, isContended: true) == .contendedLock)

@@ -308,11 +308,11 @@ final class RemoteExecution: Sendable {
         var isStopped: Bool { mode.isAbortedAtStop && environment.stop.isRequested }
         // The steps that the code has left behind must end before the run does.
         var isSettled: Bool = false
-        while !isSettled, channel.end != nil || !Task.isCancelled {
-            isSettled = channel.end != nil
+        while !isSettled, channel.hasEnded || !Task.isCancelled {
+            isSettled = channel.hasEnded
             guard (try? await driver.advance()) != nil else { break }
             if isStopped || state.withLock({ !$0.cleanups.isEmpty }) { break }
-            if channel.end == nil { await driver.wait() }
+            if !channel.hasEnded { await driver.wait() }
         }
         close(begun: mode.cleansUp ? driver.unwind() : [])
         while !Task.isCancelled {

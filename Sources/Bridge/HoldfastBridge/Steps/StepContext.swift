@@ -248,12 +248,14 @@ struct StepContext: Sendable {
     ) throws -> StepOrder {
         let name: String = try step.text("name")
         @Sendable func send(_ call: Peer.Call, adding more: [String: JSONValue] = [:]) async throws -> JSONValue {
-            var (request, fields): (Int64, [String: JSONValue]) = try address(call.context)
-            fields.merge(call.context.fields(token: call.context.token?.rawValue ?? token)) { $1 }
+            let (request, own) = try address(call.context)
+            var fields = call.context.fields(token: call.context.token?.rawValue ?? token)
+            for (name, value) in own where fields[name] == nil { fields[name] = value }
             fields["trace"] = TraceCarrier.current().map { .object($0.headers.mapValues { .string($0) }) }
             if call.context.access?.isUnread == true { fields["unread"] = true }
             if call.arguments != arguments { fields["arguments"] = call.arguments }
-            return try await peer.attempt(for: request, fields.merging(more) { $1 }, call)
+            for (name, value) in more { fields[name] = value }
+            return try await peer.attempt(for: request, fields, call)
         }
         var rules: ToolRules = try step.rules { given, context in
             try await send(Peer.Call(context: context, arguments: given, effect: .pure), adding: ["look_up": true])

@@ -56,7 +56,7 @@ final class Peer: Sendable {
 
     /// Has the client execute a function, and returns its result.
     /// - Throws: `ToolError`; `CancellationError`, after the client was told to abort the call.
-    func attempt(for request: Int64, _ fields: [String: JSONValue], _ call: Call) async throws -> JSONValue {
+    func attempt(for request: Int64, _ fields: consuming [String: JSONValue], _ call: Call) async throws -> JSONValue {
         try Task.checkCancellation()
         let answer: OneShot<Fields?> = OneShot()
         let lease: KeptLease? = keepsLocks.load(ordering: .relaxed) ? call.context.keptLease : nil
@@ -69,7 +69,8 @@ final class Peer: Sendable {
         }
         defer { calls.withLock { $0.open[number] = nil } }
         if case .unprotected = call.effect { observe(.unprotectedCall(call.context)) }
-        tell("attempt", to: request, fields.merging(["call": .integer(number)]) { $1 })
+        fields["call"] = .integer(number)
+        tell("attempt", to: request, fields)
         if let given = await answer.value(onCancel: { answer.resolve(nil) }) {
             call.context.resultType?.value = given["type"]
             let hasEnded: Bool = given["error"]?["may_run_on"] != true

@@ -10,7 +10,7 @@ extension CallExecutor {
     mutating func execute(_ source: inout some CallSource<State>) async throws(RunError) -> ExecutorStateMachine.Outcome
     {
         await host.locks.endTurn(before: state.calls.steps.count)
-        var action = nextAction(after: .began, source)
+        var action = nextAction(after: .began, &source)
         while true {
             if case .leave(let outcome) = action { return outcome }
             let last: Result<Action, RunError> = await withDiscardingTaskGroup { group in
@@ -18,18 +18,18 @@ extension CallExecutor {
                 let tasks = CallTasks(signalling: news)
                 do throws(RunError) {
                     while let event = try await perform(action, &source, tasks, &group) {
-                        action = nextAction(after: event, source)
+                        action = nextAction(after: event, &source)
                     }
                     return .success(action)
                 } catch {
                     return .failure(error)
                 }
             }
-            if case .endTasks = try last.get() { action = nextAction(after: .done, source) }
+            if case .endTasks = try last.get() { action = nextAction(after: .done, &source) }
         }
     }
 
-    private mutating func nextAction(after event: Event, _ source: some CallSource<State>) -> Action {
+    private mutating func nextAction(after event: Event, _ source: inout some CallSource<State>) -> Action {
         var facts = ExecutorStateMachine.Facts(
             orders: source.orders, now: host.runtime.now, wallTime: host.runtime.wallTime)
         facts.width = source.width
@@ -61,7 +61,8 @@ extension CallExecutor {
             return .advanced(try await advance(index, order), names: names(of: index, order))
         case .record(let entry, let index): try await note(entry, index)
         case .release(let indexes): for index in indexes { await host.locks.release(state.calls.place(index)) }
-        case .prepare(let candidates, let lookUps): return await prepare(candidates, lookUps, source.orders, tasks, &group)
+        case .prepare(let candidates, let lookUps):
+            return await prepare(candidates, lookUps, source.orders, tasks, &group)
         case .applyControls(let attempts): return try await applyControls(attempts, source.orders)
         case .recordStarts(let attempts): for entry in startEntries(of: attempts, source.orders) { record(entry) }
         case .commitStarts(let attempts): return try await commitStarts(attempts, source.orders) ? .done : .declined
@@ -69,12 +70,15 @@ extension CallExecutor {
             for context in attempts.map(\.context) {
                 record(.deferred(state.calls.place(context.index), .until(runtime.wallTime), attempt: context.attempt))
             }
-        case .markWitness(let attempts): return try await passWitness(attempts, source.orders) ? .done : .declined
+        case .markWitness(let attempts):
+            if witness != nil, try await !passWitness(attempts, source.orders) { return .declined }
         case .start(let attempts):
             for attempt in attempts {
-                let order = source.orders[attempt.context.index]
-                let work = work(of: attempt, order)
-                group.addTask { [caller = order.caller] in tasks.finish(.attempted(await caller.run(work))) }
+                let index = attempt.context.index
+                let work = work(of: attempt, source.orders[index])
+                group.addTask { [caller = source.orders[index].caller] in
+                    tasks.finish(index, .attempted(await caller.run(work)))
+                }
             }
         case .exchange: return .exchanged(try await source.exchange(with: &self))
         case .unwindBlockedCode: return source.unwindBlockedCode(state.calls, machine.isRunning) ? .done : .declined
@@ -84,9 +88,9 @@ extension CallExecutor {
             guard let entries = try? await journal.poll() else { return .declined }
             apply(entries)
         case .wait(let end):
-            guard let result = await tasks.next(until: end, timer) else { return .done }
-            return .taskEnded(result.index, isConclusive: result.isConclusive)
-        case .settle(let index): return try await settle(tasks.latest, source.orders[index], source)
+            guard let next = await tasks.next(until: end, timer) else { return .done }
+            return .taskEnded(next.index, isConclusive: next.end.isConclusive)
+        case .settle(let index): return try await settle(index, tasks.latest, source.orders[index], source)
         case .checkBacklog: return await host.hasBacklog?() == true ? .done : .declined
         case .prepareWait(let keepsExecution):
             try await returnReservations()
@@ -106,7 +110,7 @@ extension CallExecutor {
     ) async -> Event {
         for index in lookUps {
             let work = lookUpWork(index, orders[index])
-            group.addTask { [caller = orders[index].caller] in tasks.finish(.lookedUp(await caller.run(work))) }
+            group.addTask { [caller = orders[index].caller] in tasks.finish(index, .lookedUp(await caller.run(work))) }
         }
         var attempts: [AgentLoop.PlannedCall] = []
         var checking: [Int] = []
@@ -115,8 +119,8 @@ extension CallExecutor {
             if candidate.locks == nil, let check = check(of: index, orders[index]) {
                 checking.append(index)
                 group.addTask {
-                    do throws(RunError) { tasks.finish(.checked(index, .success(try await check.run()))) } catch {
-                        tasks.finish(.checked(index, .failure(error)))
+                    do throws(RunError) { tasks.finish(index, .checked(.success(try await check.run()))) } catch {
+                        tasks.finish(index, .checked(.failure(error)))
                     }
                 }
                 continue
@@ -130,19 +134,19 @@ extension CallExecutor {
     }
 
     private mutating func settle(
-        _ result: CallTasks.End, _ order: CallOrder, _ source: some CallSource<State>
+        _ index: Int, _ result: CallTasks.End, _ order: CallOrder, _ source: some CallSource<State>
     ) async throws(RunError) -> Event {
         switch result {
-        case .checked(let index, let verdict):
+        case .checked(let verdict):
             if let access = try await apply(try verdict.get(), index, order) { return .passedCheck(access) }
         case .attempted(let end):
             // An attempt may fail because the code has cancelled its step. Without that in the journal, repaired code
             // would get the failure as the step's own.
-            let place = state.calls.place(result.index)
+            let place = state.calls.place(index)
             if !end.outcome.isSuccess, source.hasWithdrawal(at: place) { recordWithdrawal(of: place) }
             try await ended(end, order)
             // After a failure, the run's next result, wait or end does this.
-            if end.outcome.isSuccess { try? await unpark() }
+            if end.outcome.isSuccess, host.isParked { try? await unpark() }
         case .lookedUp(let end): try await lookedUp(end, order)
         }
         return .done

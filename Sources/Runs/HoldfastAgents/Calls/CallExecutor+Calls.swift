@@ -82,7 +82,7 @@ extension CallExecutor {
 
     /// Does what the table says, until the call waits or could begin an attempt or a look-up.
     mutating func advance(_ index: Int, _ order: CallOrder) async throws(RunError) -> CallTable.Action {
-        guard try await findNames(index, order) else { return .wait }
+        if order.tool.rules.names.given.function != nil, try await !findNames(index, order) { return .wait }
         if state.calls[index].isWithdrawn, case .deferred(let wait) = state.calls[index].stage,
             !machine.polled.wasPolled(state.calls.place(index))
         {

@@ -36,6 +36,8 @@ package final class StepChannel: Sendable {
 
     package var end: RunEnd? { sequencer.withLock { $0.end } }
 
+    package var hasEnded: Bool { sequencer.withLock { $0.hasEnded } }
+
     var deadline: Instant? { sequencer.withLock { $0.deadline }.map(runtime.instant) }
 
     package func post(_ message: CodeMessage) {
@@ -164,7 +166,7 @@ package final class StepChannel: Sendable {
             // Requests that have come since the last ones were taken must not be left behind.
             var status = CodeStatus()
             status.isIdle = sequencer.isIdle && !(isIndependent && sequencer.hasNews)
-            status.isStopped = sequencer.end?.isChanged == true
+            status.isStopped = sequencer.hasMisfit
             status.due = sequencer.timers.values.min()
             return status
         }

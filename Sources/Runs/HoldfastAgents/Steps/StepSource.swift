@@ -110,7 +110,7 @@ struct StepSource: CallSource {
         // Only the driver begins a position.
         status.firstChange = takeRequests(&executor, mayAsk: isIndependent && executor.state.calls.open > 0)
         let now: WallTime = executor.runtime.wallTime
-        let hasAllEvents: Bool = await readEvents(before: now, &executor)
+        let hasAllEvents = receivers.isEmpty ? true : await readEvents(before: now, &executor)
         if executor.state.calls.cancellation != nil { return status }
         let reception: Reception? = nextReception(executor.state)
         if hasAllEvents { endWaits(&executor, until: now, before: reception) }

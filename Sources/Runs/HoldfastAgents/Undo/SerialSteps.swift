@@ -30,7 +30,7 @@ struct SerialSteps {
         channel.post(message)
         while true {
             if let result = replies.state.withLock({ $0.last }) { return result }
-            guard channel.end == nil, !Task.isCancelled, (try? await driver.advance()) != nil else { return nil }
+            guard !channel.hasEnded, !Task.isCancelled, (try? await driver.advance()) != nil else { return nil }
             if replies.state.withLock({ $0.last == nil }) { await driver.wait() }
         }
     }

@@ -3,6 +3,7 @@ import HoldfastLocks
 import HoldfastRedis
 import Logging
 import HoldfastRuntime
+import Synchronization
 
 extension AgentRuns.Service {
     /// A caller has asked for a run that belongs to other code of the same name.
@@ -264,8 +265,11 @@ extension AgentRuns.Service {
             // A parent would take the end of its child for a failure, and undo its own steps.
             let mayRefuse: Bool = owner.job != nil || request.inherited != nil
             let lacksCode = mistake != nil && entries.mayCleanUp
+            // The closure must not keep a copy of the executor, or the first step would have to copy its tables.
+            let handover = Mutex<CallExecutor<StepState>?>(executor)
             let body: @Sendable () async throws(RunError) -> RunExit = {
-                [pauses, runs, executor, execution] () async throws(RunError) in
+                [pauses, runs, execution] () async throws(RunError) in
+                guard let executor = handover.withLock({ $0.take() }) else { preconditionFailure("the body runs once") }
                 var driver = StepDriver(executor, runs: runs, kept: execution)
                 driver.forward = { events throws(RunError) in try await runs.forward(events, of: run, request) }
                 if lacksCode { driver.leftOut = [StepDriver.lackOfCode] }

@@ -4,7 +4,7 @@ package import HoldfastRuntime
 /// workflows, and has no effects itself.
 extension CallTable {
     package enum Action: Sendable {
-        case record(JournalEvent)
+        indirect case record(JournalEvent)
         /// Begin an attempt with these arguments.
         case begin(JSONValue)
         /// Ask the store for the result.

@@ -186,9 +186,9 @@ package struct CallTable: Sendable {
 
     package func place(_ index: Int) -> CallPlace { CallPlace(step: steps.count, index: index) }
 
-    package subscript(index: Int) -> Call { steps[steps.count - 1][index] }
+    package subscript(index: Int) -> Call { _read { yield steps[steps.count - 1][index] } }
 
-    package subscript(place: CallPlace) -> Call { steps[place.step - 1][place.index] }
+    package subscript(place: CallPlace) -> Call { _read { yield steps[place.step - 1][place.index] } }
 
     /// Is the same for the calls whose caller had seen the same results.
     package func answer(of index: Int, _ given: String?) -> String {

@@ -11,7 +11,7 @@ extension ExecutorStateMachine {
         case declined
         /// These children have ended, and have caused all wakes up to this count.
         case foundEndedChildren(Set<String>, wakes: Int)
-        case advanced(CallTable.Action, names: CallNames?)
+        indirect case advanced(CallTable.Action, names: CallNames?)
         /// The attempts that need no further check. The checks of the other calls have begun.
         case prepared([AgentLoop.PlannedCall], checking: [Int])
         case permitted([AgentLoop.PlannedCall])
@@ -32,7 +32,7 @@ extension ExecutorStateMachine {
         case readWakeCauses(ClosedRange<Int>)
         /// Do what the table says about this call, until it waits or could begin. Gives `advanced`.
         case advance(Int)
-        case record(JournalEvent, Int)
+        indirect case record(JournalEvent, Int)
         /// Free the locks of these calls.
         case release([Int])
         /// Start these look-ups, and the checks that these calls need. Gives `prepared`.
@@ -68,7 +68,7 @@ extension ExecutorStateMachine {
         /// Write all that a later execution must know. With `keepsExecution`, this one may stay in memory.
         case prepareWait(keepsExecution: Bool)
         /// Let the run wait without a worker. It is `declined` if the run has been woken more than `wakes` times.
-        case suspend(reason: String, until: WallTime?, wakes: Int, Parking?)
+        indirect case suspend(reason: String, until: WallTime?, wakes: Int, Parking?)
         case leave(Outcome)
     }
 

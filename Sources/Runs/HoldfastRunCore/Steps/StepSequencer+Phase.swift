@@ -13,7 +13,7 @@ extension StepSequencer {
     }
 
     package mutating func phase(at now: WallTime) -> Phase {
-        if let end, end.isChanged || recorded.count > 0 { return .stopped }
+        if hasMisfit || hasEnded && recorded.count > 0 { return .stopped }
         switch mode {
         case .closed: return .stopped
         case .unordered(let misfit, _): return isIdle && isWaiting ? misfit : .replaying
@@ -39,7 +39,7 @@ extension StepSequencer {
         mode = .replaying(stall)
     }
 
-    private var isWaiting: Bool { hasNewSteps || end == nil && open.isAnyAwaited }
+    private var isWaiting: Bool { hasNewSteps || !hasEnded && open.isAnyAwaited }
 
     /// The next time limit that the journal does not know. A known one fires in a replay only where it did before.
     private var unrecordedTimer: (name: String, due: WallTime)? {

@@ -37,7 +37,7 @@ package struct StepSequencer: Sendable {
         case closed(consumed: Int?)
     }
 
-    enum Code: Sendable {
+    indirect enum Code: Sendable {
         /// It has sent no message, so nobody would get a reply.
         case starting
         case running
@@ -113,8 +113,18 @@ package struct StepSequencer: Sendable {
         }
     }
 
+    package var hasEnded: Bool {
+        switch code {
+        case .ended, .unwound(_?): true
+        case .starting, .running, .unwound(nil): false
+        }
+    }
+
+    /// Whether the code has ended because it does not fit the journal.
+    package var hasMisfit: Bool { hasEnded && end?.isChanged == true }
+
     /// Whether the code can do nothing before it gets another reply.
-    package var isIdle: Bool { end != nil || !open.blockers.isEmpty || history.hasSeenAllReplies }
+    package var isIdle: Bool { hasEnded || !open.blockers.isEmpty || history.hasSeenAllReplies }
     package var hasNewSteps: Bool { !open.held.isEmpty }
     package var hasOpenSteps: Bool { hasNewSteps || !open.placed.isEmpty }
     /// Whether ``take(_:mayAsk:)`` has work for the executor.
@@ -220,7 +230,7 @@ package struct StepSequencer: Sendable {
     /// Hands over what the journal must record. The caller must do so before it calls anything else.
     /// - Parameter mayAsk: Whether new steps may get their places.
     package mutating func take(_ table: CallTable, mayAsk: Bool) -> Requests {
-        guard case .live = mode, end?.isChanged != true else {
+        guard case .live = mode, !hasMisfit else {
             return Requests(steps: exchange(&requests.steps, with: []))
         }
         // A later execution must not mistake a cancelled step for a new one, so these are recorded too.
@@ -327,7 +337,7 @@ package struct StepSequencer: Sendable {
         switch entry {
         // Looking at the last one first keeps a wide position from being searched again for each request.
         case .results(let ended): ended.reversed().allSatisfy { open.placed[$0.place] != nil }
-        case .withdrawal(let place, _): open.placed[place].map { $0.isWithdrawn || end != nil || !isIndependent } == true
+        case .withdrawal(let place, _): open.placed[place].map { $0.isWithdrawn || hasEnded || !isIndependent } == true
         case .timer: if case .starting = code { false } else { true }
         }
     }
@@ -338,7 +348,11 @@ package struct StepSequencer: Sendable {
         for (place, call) in ended {
             // A damaged journal may list a step as ended that has no outcome.
             guard let request = open.remove(at: place), let result = StepResult(call) else { continue }
-            if request.isAbandoned { replies.append(.dropped(request.id)) } else { results.append((request.id, result)) }
+            if request.isAbandoned {
+                replies.append(.dropped(request.id))
+            } else {
+                results.append((request.id, result))
+            }
             guard let waiting = open.followers.removeValue(forKey: request.identity) else { continue }
             if call.isDropped {
                 again += waiting

@@ -150,7 +150,7 @@ final class CodeExecution: Sendable {
     private func advance(_ driver: inout StepDriver) async -> Bool {
         var error: any Error = WorkflowPause()
         while true {
-            let hasEnded: Bool = channel.end != nil
+            let hasEnded: Bool = channel.hasEnded
             if Task.isCancelled || state.withLock({ $0.halt != nil }), !hasEnded { break }
             // Code that has not seen all results yet may still cancel a step, as it does with the losers of a race.
             if state.withLock({ $0.hasBegun }), channel.isIdle {
@@ -160,7 +160,7 @@ final class CodeExecution: Sendable {
                 }
                 if hasEnded { return true }
             }
-            if channel.end == nil, state.withLock({ $0.halt == nil }) { await driver.wait() }
+            if !channel.hasEnded, state.withLock({ $0.halt == nil }) { await driver.wait() }
         }
         let begun: Set<Int64> = driver.unwind()
         executor.schedule { [error] in self.halt(with: error, begun: begun) }
