@@ -316,6 +316,8 @@ bench-transactions: setup-tools #: transaction steps beside those of DBOS, and t
 	@scripts/setup.sh peers
 	$(SWIFT_BUILD) -c release --product holdfast
 	@Benchmarks/peers/transactions.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
+	@Benchmarks/peers/beside-dbos.sh Benchmarks/peers/runs/commit_lock.py \
+		"$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
 
 bench-serving: setup-tools #: how long a served run takes to start, to deliver a token, and to go on after a kill
 	$(SWIFT_BUILD) -c release --product holdfast

@@ -17,10 +17,10 @@ WORKS: tuple[str, ...] = ("a run", "a step", "a step under a lock")
 # For each of the works. They are the measured counts, with room for the timers that fire more often on a slower
 # machine.
 BUDGETS: dict[tuple[str, str], tuple[int, ...]] = {
-    ("redis", "instructions"): (1_900_000, 450_000, 780_000),
+    ("redis", "instructions"): (1_850_000, 410_000, 720_000),
     ("python", "instructions"): (1_200_000, 680_000, 820_000),
-    ("engine", "instructions"): (1_850_000, 1_250_000, 1_700_000),
-    ("engine", "allocations"): (590, 410, 610),
+    ("engine", "instructions"): (1_560_000, 1_130_000, 1_620_000),
+    ("engine", "allocations"): (560, 400, 610),
 }
 REPEATS: int = 300
 HERE = Path(__file__).resolve().parent

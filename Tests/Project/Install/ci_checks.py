@@ -73,7 +73,7 @@ def race():
 
 
 def readme():
-    lines = re.findall(r"^holdfast .*", (GIVEN / "README.md").read_text(), re.MULTILINE)
+    lines = re.findall(r"^holdfast (?:verify|chaos|bench) .*", (GIVEN / "README.md").read_text(), re.MULTILINE)
     assert len(lines) == 3, lines
     for line in lines:
         output = run(*line.split())

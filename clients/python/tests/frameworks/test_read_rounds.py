@@ -1,11 +1,13 @@
 """A write repeats its author's reads cheaply, and each of them as if it were alone."""
 
+import time
+
 import pytest
 import sqlalchemy as sa
 from shops import Order
 from sql_tools import SQLTools
 from sqlalchemy.ext.asyncio import create_async_engine
-from support import eventually, store
+from support import eventually, holdfast, store
 from test_strict_functions import CENTS, LIBRARIES, LOCK, RAISE
 
 import holdfast_agents as hf
@@ -150,3 +152,10 @@ def test_only_a_write_with_locks_of_its_own_counts_for_the_commit_lock(open_shop
     assert held() == 0
     tools.run(lambda query, change: [query("SELECT 1 FROM pg_sleep(0.05)"), change([LOCK, RAISE])])
     assert held() >= 50_000
+    second = int(time.time())
+    assert "commit lock" not in holdfast("doctor", "--fail-on", "error")
+    store("HSET", key := f"rq:hf:commit-lock:{second}", "shop", "55000000")
+    try:
+        assert "the commit lock of the database shop" in holdfast("doctor", "--fail-on", "error")
+    finally:
+        store("DEL", key)

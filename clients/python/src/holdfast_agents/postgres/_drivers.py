@@ -41,10 +41,15 @@ Query = Callable[[Statement], Awaitable[Any]]
 
 def call_of(function: str, **arguments: object) -> Statement:
     """Calls a function of holdfast.sql that returns JSON. One text column reads the same with every driver."""
-    casts = [f"CAST(:{name} AS {_TYPES.get(name, 'text')})" for name in arguments]
-    casts = [f"CAST({cast} AS jsonb)" if name in _JSON else cast for name, cast in zip(arguments, casts, strict=True)]
     values = {name: json.dumps(value) if name in _JSON else value for name, value in arguments.items()}
-    return Statement(f"SELECT CAST(holdfast.{function}({', '.join(casts)}) AS text)", values)
+    return Statement(_call_text(function, *arguments), values)
+
+
+@functools.cache
+def _call_text(function: str, *names: str) -> str:
+    casts = [f"CAST(:{name} AS {_TYPES.get(name, 'text')})" for name in names]
+    casts = [f"CAST({cast} AS jsonb)" if name in _JSON else cast for name, cast in zip(names, casts, strict=True)]
+    return f"SELECT CAST(holdfast.{function}({', '.join(casts)}) AS text)"
 
 
 def execute(connection: Any, statement: Statement) -> Any:

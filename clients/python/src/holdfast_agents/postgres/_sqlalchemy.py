@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import AsyncIterator, Callable
-from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from typing import Any
 
 import sqlalchemy
@@ -41,7 +41,7 @@ class SQLAlchemyLink(Link):
             self._has_begun = True
         elif is_of(driver := self.driver_connection, "psycopg", "Connection", "AsyncConnection"):
             return await querying(driver, self.blocks)(statement)
-        elif statement.parameters is None and is_of(driver, "asyncpg", "Connection"):
+        elif statement.parameters is None and is_of(driver, "asyncpg", "Connection") and not driver.is_closed():
             # SQLAlchemy prepares each text, which can then have only one statement.
             await driver.execute(statement.text)
             return None
@@ -150,7 +150,10 @@ class SQLAlchemyDriver(Driver):
                 try:
                     yield link
                 except Exception as error:
-                    await link._returned(connection.invalidate() if spoils_connection(error) else connection.rollback())
+                    # The server may have ended the connection meanwhile, which must not hide the first error.
+                    with suppress(sqlalchemy.exc.DBAPIError):
+                        end = connection.invalidate if spoils_connection(error) else connection.rollback
+                        await link._returned(end())
                     raise
                 await link._returned(connection.commit())
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import textwrap
 from collections.abc import Mapping
@@ -52,9 +53,11 @@ class StrictRead:
         check = digest(stored) if is_complete else None
         return cls(id, database, reader.name, stored, check, call.run if kept else None, call._findings.is_strict)
 
-    @classmethod
-    def parse(cls, tag: str) -> StrictRead:
-        return cls(**json.loads(tag.partition(" ")[2]))
+    @staticmethod
+    @functools.lru_cache(64)
+    def parse(tag: str) -> StrictRead:
+        """A write needs each of its author's reads six times."""
+        return StrictRead(**json.loads(tag.partition(" ")[2]))
 
     def tags(self, call: Call, result: str, browses: bool) -> dict[str, str]:
         """People and models see only what follows the last tab of the name."""
