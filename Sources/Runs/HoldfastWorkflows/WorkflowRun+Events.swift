@@ -8,7 +8,9 @@ extension WorkflowRun {
 
     /// Adds an event of your own to the run's stream, like ``emit(text:)``.
     /// - Throws: `RunError.invalid` unless the name has 1 to 100 bytes, and the data at most 64 KiB.
-    public func emit(_ name: String, _ data: JSONValue = .null) throws(RunError) { try environment.output.emit(name, data) }
+    public func emit(_ name: String, _ data: JSONValue = .null) throws(RunError) {
+        try environment.output.emit(name, data)
+    }
 
     /// Waits without a worker for the next event with this name; see `AgentRuns.send`. An event that came earlier has
     /// been kept.

@@ -1,4 +1,4 @@
-/// A whole script for a reviewer: its contract, its text with the names, a comment before each fragment, and what each name means.
+/// A whole script for a reviewer: its contract, its text with a comment before each fragment, and its names.
 package struct ScriptListing {
     static let preface: String = """
         -- Each $name is replaced before the server gets the script, as the end of this text shows. $#list.name is a

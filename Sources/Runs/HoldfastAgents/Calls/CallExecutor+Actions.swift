@@ -84,7 +84,7 @@ extension CallExecutor {
         case .unwindBlockedCode: return source.unwindBlockedCode(state.calls, machine.isRunning) ? .done : .declined
         case .commit: try await commit()
         case .readNews:
-            // The running attempts must not be given up for this. Their results wait for the store when they are written.
+            // The running attempts must not be given up for this. Their results will wait for the store.
             guard let entries = try? await journal.poll() else { return .declined }
             apply(entries)
         case .wait(let end):

@@ -70,7 +70,8 @@ struct UndoExecution {
 
     /// Makes a step that no switch holds and no list shows. It is repeated after an error of the store.
     private func perform(
-        _ name: String, _ arguments: JSONValue, on driver: inout StepDriver, _ body: @escaping @Sendable () async throws -> JSONValue
+        _ name: String, _ arguments: JSONValue, on driver: inout StepDriver,
+        _ body: @escaping @Sendable () async throws -> JSONValue
     ) async throws(Halted) -> StepResult {
         var tool = AnyTool.delegating(
             name: name, description: "", parameters: .verbatim(["type": "object"]),

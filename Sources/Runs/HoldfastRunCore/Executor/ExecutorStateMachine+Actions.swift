@@ -18,7 +18,8 @@ extension ExecutorStateMachine {
         /// A switch or a cap has stopped the call, which has lost its locks.
         case held(Int)
         case exchanged(CodeStatus)
-        /// A check, an attempt or a look-up has ended. It is inconclusive if cutting it off gives the same result.
+        /// A check, an attempt or a look-up has ended. A failed check and an unknown outcome are not conclusive,
+        /// because a task also ends like that when the worker cuts it off.
         case taskEnded(Int, isConclusive: Bool)
         /// The call has passed its check, and holds these locks.
         case passedCheck(any CallLocking)
@@ -51,7 +52,7 @@ extension ExecutorStateMachine {
         case start([AgentLoop.PlannedCall])
         /// Give the code its results, and record what it wants. Gives `exchanged`.
         case exchange
-        /// Make the code unwind, because the running attempts need it. It is `declined` unless a waiting call blocks it.
+        /// Make the code unwind, because the running attempts need it. It is `declined` unless a call blocks it.
         case unwindBlockedCode
         /// Write the recorded events, and read the news.
         case commit

@@ -12,8 +12,8 @@ extension ExecutorStateMachine {
         enter(.exchanging(open: calls.open, retry: retry), .exchange)
     }
 
-    /// Drops the pure tasks whose results nobody needs, because their steps or the run are cancelled. An attempt with an
-    /// effect always runs to its end.
+    /// Drops the pure tasks whose results nobody needs, because their steps or the run are cancelled. An attempt with
+    /// an effect always runs to its end.
     /// - Parameter hasChanged: Whether the exchange has added, ended or cancelled calls.
     mutating func react(hasChanged: Bool, retry: Instant?, _ calls: CallTable, _ facts: Facts) -> Action {
         guard hasChanged || calls.cancellation != nil else { return unwindBlockedCode(retry: retry, calls, facts) }

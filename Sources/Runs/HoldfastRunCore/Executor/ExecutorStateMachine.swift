@@ -10,7 +10,8 @@ package import HoldfastRuntime
 /// 3. It exchanges results and requests with the code, and waits for one thing to happen (`+Waiting`).
 ///
 /// Each write throws if this worker has lost the run, and the machine then gets no further event. Since an effect
-/// starts only after its own write, such a worker starts none, whatever its checks have found.
+/// starts only after its own write, such a worker starts none, whatever its checks have found. Whoever has begun
+/// the execution then frees all its locks.
 package struct ExecutorStateMachine: Sendable {
     /// The action whose result comes next.
     enum State: Sendable {

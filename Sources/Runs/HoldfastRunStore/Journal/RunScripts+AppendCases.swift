@@ -3,10 +3,10 @@ import HoldfastRedis
 /// The cases that most writes of ``append`` do not meet. They use the script's arguments, the run's record `known`, and
 /// its counts `entries` and `wakes`.
 extension RunScripts {
-    /// - `applyMarks(marks, data)` applies those of the entry that has just been written. It adds to `jobs`, and returns
-    ///   whether the earlier jobs stay although a position begins.
-    /// - `wakeBlockedRuns()` wakes the runs that wait for a claim of this one. They look for themselves whether its call
-    ///   has ended.
+    /// - `applyMarks(marks, data)` applies those of the entry that has just been written. It adds to `jobs`, and
+    ///   returns whether the earlier jobs stay although a position begins.
+    /// - `wakeBlockedRuns()` wakes the runs that wait for a claim of this one. They look for themselves whether its
+    ///   call has ended.
     /// - `newlyUsed()` returns what a child has used of its budget since its last write.
     /// - `endAttachment()` deletes the job of an ``Attachment``, and returns the new value of the field `taker`.
     /// - `changeStatus(lastData)` lets the run begin, wait or end.

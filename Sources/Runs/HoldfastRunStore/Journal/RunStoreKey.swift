@@ -4,8 +4,8 @@ import HoldfastRedis
 ///
 /// Keys may be added. None may change, because stored runs and the workers of earlier releases have them.
 package enum RunStoreKey: String, Sendable, CaseIterable {
-    /// For a run's id: its hash of ``RunField``, the stream of its entries, the set of its live children, the hash of its
-    /// attachments and large results, and the stream of its output.
+    /// For a run's id: its hash of ``RunField``, the stream of its entries, the set of its live children, the hash of
+    /// its attachments and large results, and the stream of its output.
     case run, journal, children, files, stream
     /// For a run's id: the channel that announces its entries, and the reason why its replay gets no further.
     case watch, stall

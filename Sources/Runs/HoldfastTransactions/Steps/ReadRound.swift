@@ -5,14 +5,14 @@ import HoldfastAgents
 struct ReadRound {
     private let link: Link
     private let count: Int
-    private let isInWrite: Bool
+    private let goesOn: Bool
     private var hasBegun = false
 
-    /// - Parameter isInWrite: False for a transaction that is read-only, and ends after these reads.
-    init(of count: Int, on link: Link, isInWrite: Bool) {
+    /// - Parameter goesOn: False for a transaction that is read-only, and whose locks nobody waits for before its end.
+    init(of count: Int, on link: Link, goesOn: Bool) {
         self.count = count
         self.link = link
-        self.isInWrite = isInWrite
+        self.goesOn = goesOn
     }
 
     mutating func call(_ reader: Reader, _ input: JSONValue) async throws -> Reader.Outcome {
@@ -20,7 +20,7 @@ struct ReadRound {
             try await link.run("ROLLBACK TO holdfast_read")
         } else {
             hasBegun = true
-            if isInWrite {
+            if goesOn {
                 try await link.run("SAVEPOINT holdfast_round")
                 try await link.run("SET LOCAL transaction_read_only = on")
             }
@@ -29,5 +29,5 @@ struct ReadRound {
         return try await reader.call(link, input)
     }
 
-    func end() async throws { if hasBegun, isInWrite { try await link.run("ROLLBACK TO holdfast_round") } }
+    func end() async throws { if hasBegun, goesOn { try await link.run("ROLLBACK TO holdfast_round") } }
 }

@@ -82,7 +82,8 @@ final class StrictReads: Sendable {
         try await checker.run(SQL(unescaped: "SET TRANSACTION SNAPSHOT '\(snapshot)'"))
         try await connections.setUp(checker)
         try await checker.ask("begin_check()")
-        let seconds: [String: (reader: Reader, outcome: Reader.Outcome)] = try await outcomes(of: tags, on: checker)
+        // The locks of these reads must be gone before the other connection repeats them.
+        let seconds = try await outcomes(of: tags, on: checker, goesOn: true)
         var results: [String: RepeatedRead] = [:]
         for (name, (reader, first)) in try await outcomes(of: tags, on: link) {
             let digest: String = reader.digest(first)
@@ -95,16 +96,16 @@ final class StrictReads: Sendable {
         return results
     }
 
-    /// The transaction is read-only, and ends after these reads.
     private func outcomes(
-        of tags: [String: String], on link: Link
+        of tags: [String: String], on link: Link, goesOn: Bool = false
     ) async throws -> [String: (reader: Reader, outcome: Reader.Outcome)] {
         var outcomes: [String: (reader: Reader, outcome: Reader.Outcome)] = [:]
-        var round = ReadRound(of: tags.count, on: link, isInWrite: false)
+        var round = ReadRound(of: tags.count, on: link, goesOn: goesOn)
         for (name, tag) in tags.sorted(by: { $0.key < $1.key }) {
             guard let (reader, input) = known(tag) else { continue }
             outcomes[name] = (reader, try await round.call(reader, input))
         }
+        try await round.end()
         return outcomes
     }
 

@@ -40,12 +40,12 @@ final class Validation {
         if checksAhead { return }
         own = tags.filter { StrictRead.database(of: $0.value) == database }
         limit = idleLimit.flatMap { $0 > 0 ? .seconds($0) : nil } ?? limit
-        try confirm(try await round(on: link, isInWrite: true))
+        try confirm(try await round(on: link, goesOn: true))
     }
 
     /// Returns the tags that the write has changed, so that they are no conflict for its own author.
     func afterFunction(_ link: Link) async throws -> [String: String] {
-        changed(try await round(on: link, isInWrite: true))
+        changed(try await round(on: link, goesOn: true))
     }
 
     /// PostgreSQL can put only those writes in order that have made their first check inside. Others commit alone.
@@ -57,14 +57,14 @@ final class Validation {
     /// The second connection sees what others have committed while the function ran or waited for a lock.
     func beforeCommit(_ checker: Link) async throws {
         try await checker.ask("begin_check()")
-        try confirm(try await round(on: checker, isInWrite: false))
+        try confirm(try await round(on: checker, goesOn: false))
     }
 
     /// Repeats each read once. A round that overruns ends the try, and the second one ends the attempt.
-    private func round(on link: Link, isInWrite: Bool) async throws -> [String: String] {
+    private func round(on link: Link, goesOn: Bool) async throws -> [String: String] {
         var digests: [String: String] = [:]
         var times: [String: Duration] = [:]
-        var round = ReadRound(of: own?.count ?? 0, on: link, isInWrite: isInWrite)
+        var round = ReadRound(of: own?.count ?? 0, on: link, goesOn: goesOn)
         let end = runtime.now.advanced(by: limit)
         for (name, tag) in (own ?? [:]).sorted(by: { $0.key < $1.key }) where runtime.now < end {
             let start = runtime.now

@@ -50,7 +50,9 @@ extension CodeExecution {
     private func needsStep(_ call: ClientCall) async throws -> Bool {
         if state.withLock({ $0.halt != nil }) {
             if Branch.current.isCleanup || environment.isCheck { return true }
-            return try await !environment.runtime.shielded { [environment] in try await environment.runs.isCancelled(environment.run) }
+            return try await !environment.runtime.shielded { [environment] in
+                try await environment.runs.isCancelled(environment.run)
+            }
         }
         let cancelsItself = call.name == "run.cancel" && call.arguments["run"]?.string == environment.run
         return cancelsItself ? environment.isCheck : channel.isPatched(Self.clientPatch)

@@ -57,7 +57,8 @@ extension CodeExecution {
         // An outage here must not fail the run. It has the same consequences as a crash inside the block.
         try? await environment.runtime.shielded { [environment] in
             let hasSteps = open.hasSteps.load(ordering: .relaxed)
-            try await open.block.leave(environment.run, isUnwinding: isUnwinding, hasSteps: hasSteps, in: environment.runs)
+            try await open.block.leave(
+                environment.run, isUnwinding: isUnwinding, hasSteps: hasSteps, in: environment.runs)
         }
     }
 

@@ -2,6 +2,7 @@
 
 import time
 
+import psycopg_pool
 import pytest
 import sqlalchemy as sa
 from shops import Order
@@ -92,7 +93,8 @@ def test_the_other_drivers_of_sqlalchemy_repeat_reads_too(open_shop, postgres_se
     shop = open_shop("psycopg", strict=True)
     url = f"postgresql+{driver}://postgres@/shop?host={postgres_server.directory}&port=5432"
     engine = (create_async_engine if driver == "asyncpg" else sa.create_engine)(url, poolclass=sa.NullPool)
-    tools = SQLTools(postgres.Database(engine, strict=True), "sqlalchemy_async" if driver == "asyncpg" else "sqlalchemy")
+    kind = "sqlalchemy_async" if driver == "asyncpg" else "sqlalchemy"
+    tools = SQLTools(postgres.Database(engine, strict=True), kind)
 
     def code(query, change):
         query(TENANT), query(CENTS), change([RAISE])
@@ -102,6 +104,40 @@ def test_the_other_drivers_of_sqlalchemy_repeat_reads_too(open_shop, postgres_se
 
     tools.run(code)
     assert shop.cents() == 7
+
+
+def test_a_pool_may_prepare_every_statement(open_shop):
+    shop = open_shop("psycopg", strict=True)
+    with psycopg_pool.ConnectionPool(shop.url, min_size=2, kwargs={"prepare_threshold": 0}) as pool:
+        tools = SQLTools(postgres.Database(pool, strict=True), "psycopg")
+        tools.run(lambda query, change: [query(TENANT), query(CENTS), change([RAISE])])
+    assert shop.cents() == 101
+
+
+def test_a_conflict_is_explained_although_its_read_takes_a_lock(open_shop):
+    shop = open_shop("psycopg", strict=True)
+
+    def code(query, change):
+        query("SELECT cents FROM orders, pg_advisory_xact_lock(7) WHERE id = 1")
+        shop.edit("UPDATE orders SET cents = 7")
+        with pytest.raises(hf.Conflict):
+            change([RAISE])
+
+    SQLTools(shop.database, "psycopg").run(code)
+
+
+def test_an_attempt_that_has_ended_does_not_commit(open_shop):
+    shop = open_shop("psycopg", strict=True)
+
+    @shop.database.write(timeout=1)
+    def slow(db) -> None:
+        db.execute("INSERT INTO refunds (order_id, cents) VALUES (1, %s)", [hf.call().attempt])
+        if hf.call().attempt == 1:
+            time.sleep(2)
+
+    hf.run_sync("slow", lambda run: [shop.get(2), slow()])
+    [(_, attempt)] = shop.refunds()
+    assert attempt > 1
 
 
 @pytest.mark.parametrize(("reads", "trips"), [(1, 14), (5, 27)])

@@ -14,6 +14,7 @@ from .._collisions import warn
 from .._execution.recording import setting
 from .._strict_reads import open_transaction
 from . import _statements
+from ._drivers import Statement, execute, is_of
 from ._errors import spoils_connection
 from ._keepalives import bounded_silence
 from ._links import Body, Driver, Link, Mode, entered
@@ -47,6 +48,13 @@ class DjangoLink(Link):
 
     def savepoint(self) -> AbstractAsyncContextManager[Any]:
         return entered(self._atomic())
+
+    async def run(self, *statements: str) -> None:
+        if is_of(self.driver_connection, "psycopg", "Connection"):
+            # Django's cursor cannot be told not to prepare them.
+            execute(self.driver_connection, Statement("; ".join(statements)))
+        else:
+            await super().run(*statements)
 
     def count_hooks(self) -> int:
         return len(self.connection.run_on_commit)

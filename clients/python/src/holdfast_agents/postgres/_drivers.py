@@ -35,6 +35,11 @@ class Statement:
     """With parameters, it is a query in which they are written `:name`, and it must be part of a transaction."""
     parameters: dict[str, object] | None = None
 
+    @property
+    def prepare(self) -> bool | None:
+        """For psycopg. A text without parameters may have several statements, which PostgreSQL cannot prepare."""
+        return False if self.parameters is None else None
+
 
 Query = Callable[[Statement], Awaitable[Any]]
 
@@ -57,7 +62,7 @@ def execute(connection: Any, statement: Statement) -> Any:
     with _translated_errors():
         if is_of(connection, "psycopg", "Connection"):
             with connection.cursor(row_factory=sys.modules["psycopg"].rows.tuple_row) as cursor:
-                cursor.execute(_psycopg_text(connection, statement), statement.parameters)
+                cursor.execute(_psycopg_text(connection, statement), statement.parameters, prepare=statement.prepare)
                 return None if statement.parameters is None else cursor.fetchone()[0]
         if is_django(connection):
             if statement.parameters is not None and connection.get_autocommit():
@@ -90,7 +95,7 @@ async def aexecute(connection: Any, statement: Statement) -> Any:
         raise _unsupported(connection)
     with _translated_errors():
         async with connection.cursor(row_factory=sys.modules["psycopg"].rows.tuple_row) as cursor:
-            await cursor.execute(_psycopg_text(connection, statement), statement.parameters)
+            await cursor.execute(_psycopg_text(connection, statement), statement.parameters, prepare=statement.prepare)
             return None if statement.parameters is None else (await cursor.fetchone())[0]
 
 

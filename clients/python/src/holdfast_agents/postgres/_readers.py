@@ -52,10 +52,14 @@ class Reader:
         self._kept: OrderedDict[str, Mapping[str, Any]] = OrderedDict()
         self._lock: threading.Lock = threading.Lock()
 
-    async def call(self, link: Link, arguments: Mapping[str, Any], watch: Watch | None, is_repeated: bool = False) -> Outcome:
+    async def call(
+        self, link: Link, arguments: Mapping[str, Any], watch: Watch | None, is_repeated: bool = False
+    ) -> Outcome:
         """An error such as "not found" is something that the caller learns. An outage is not."""
         link.progress.has_called = True
-        statements = Statements(self.name, link.driver_connection, is_strict=self.is_strict, writes=False, is_repeated=is_repeated)
+        statements = Statements(
+            self.name, link.driver_connection, is_strict=self.is_strict, writes=False, is_repeated=is_repeated
+        )
         given = arguments if current_call() is None else fresh(arguments)
         may_roll_back = is_repeated and self._rolls_back or link.is_joined and watch is None
         try:

@@ -132,7 +132,8 @@ class StrictReads:
             await link.checker.query(Statement(f"SET TRANSACTION SNAPSHOT '{snapshot}'"))
             await self._connections.set_up(link.checker)
             await link.checker.ask("begin_check")
-        second = await self._outcomes(link.checker or link, tags)
+        # The locks of these reads must be gone before the other connection repeats them.
+        second = await self._outcomes(link.checker or link, tags, is_last=False)
         results: Results = {}
         for name, (reader, outcome) in (await self._outcomes(link, tags)).items():
             results[name] = {"digest": reader.digest(outcome)}
@@ -142,8 +143,10 @@ class StrictReads:
                 results[name]["text"] = text
         return results
 
-    async def _outcomes(self, link: Link, tags: Mapping[str, str]) -> dict[str, tuple[Reader, Outcome]]:
-        read_round = ReadRound(link, len(tags), is_last=not link.is_joined)
+    async def _outcomes(
+        self, link: Link, tags: Mapping[str, str], is_last: bool = True
+    ) -> dict[str, tuple[Reader, Outcome]]:
+        read_round = ReadRound(link, len(tags), is_last)
         outcomes = {name: await self._outcome(tag, read_round) for name, tag in tags.items()}
         await read_round.end()
         return {name: outcome for name, outcome in outcomes.items() if outcome is not None}

@@ -33,7 +33,6 @@ class Validation:
         self._tags = tags
         self._check = check
         self._own: dict[str, str] = {}
-        self._confirmed: Results | None = None
         self.checks_ahead = False
         self._limit = math.inf
         self._has_overrun = False
@@ -67,11 +66,11 @@ class Validation:
         await (link.query(_COMMIT_ALONE) if self.checks_ahead else link.ask("lock_commit"))
 
     async def before_commit(self, checker: Link, is_last: bool) -> None:
-        """The second connection sees what others have committed while the function ran or waited for a lock."""
-        results = await self._round(checker, is_last)
-        # The commit lock is held, and the engine would judge the same results in the same way.
-        if results != self._confirmed:
-            await self._confirm(results, checker.blocks)
+        """The second connection sees what others have committed while the function ran or waited for a lock.
+
+        The engine is asked even if nothing has changed, because it also refuses an attempt that has ended.
+        """
+        await self._confirm(await self._round(checker, is_last), checker.blocks)
 
     async def _round(self, link: Link, is_last: bool) -> Results:
         """Repeat each read once. A round that overruns ends the try, and the second one ends the attempt."""
@@ -103,7 +102,6 @@ class Validation:
         elsewhere = {name: {"elsewhere": True} for name in self._tags if name not in self._own}
         if not await self._check(blocks, results=results | elsewhere):
             raise Unconfirmed("the data has changed since it was read", names=list(self._changed(results)))
-        self._confirmed = results
 
     def _changed(self, results: Results) -> dict[str, str]:
         tags = {name: f"{result['digest']} {self._own[name].partition(' ')[2]}" for name, result in results.items()}
