@@ -7,8 +7,9 @@ extension JobScripts {
     /// - `register(queue, batch)` gives the batch its leases. It returns false, and leaves none, if a key is broken.
     /// - `claim(queue, job, execution, known)` marks a job as started, and adds it to the reply `out`.
     static let takeSteps = LuaFragment(
-        needs:
-            "ISO NOW P STAMP call ended enrol field live margin lease mine postponesSuspect records span waits worker",
+        needs: """
+            ISO NOW P STAMP call ended enrol field int lease live margin mine postponesSuspect records span waits worker
+            """,
         defines: """
             seen skipped bytes isFull counted fits out filled deadline score usualTimeout usualKeep look choose register
             renew recount claim
