@@ -147,7 +147,9 @@ class Order:
             # The operator may cancel an order while its last step is made.
             if (kept or done["shipment"] and self.trouble != "outage") and not end.not_undone:
                 self.faults.append(f"it has ended with {dict(left)}")
-            if end.not_undone and "rewind" not in self.actions:
+            # A child that has completed keeps its bookings, and its parent lists them.
+            in_children = sum(count for what, count in left.items() if what.split()[0] in set(booked) - set(own))
+            if len(end.not_undone) > in_children and "rewind" not in self.actions:
                 self.faults.append(f"it has not undone {end.not_undone}")
 
     def _judge_shipped(self, left):
