@@ -36,7 +36,7 @@ def test_each_example_works_after_those_above_it(run, tmp_path):
         (tmp_path / name).write_text(code)
     agent, clerks, race = [command for _, command, _ in EXAMPLES]
 
-    assert "operator.add" in run(f"({JOB}) 2>&1")
+    assert "1 finished, 0 failed" in run(f"({JOB}) 2>&1")
     assert run(agent) == "refunding order 7\nDone.\nDone.\n"
     assert run(clerks) == "the order has changed\nrefunds: 1\n"
     assert "RaceFound: Expired lease" in run(race, status=1)
