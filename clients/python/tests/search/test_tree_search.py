@@ -415,7 +415,7 @@ PROGRAM_MUTANTS = {
     "a parent hides its parked child": (
         "does not show",
         PLAIN | {"waits": ["bug"]},
-        in_script(b"'parked') == 1 then return child", b"'parked') == 2 then return child"),
+        in_script(b"$run.parked) == 1 then return child", b"$run.parked) == 2 then return child"),
     ),
 }
 
