@@ -18,6 +18,8 @@ enum Points {
     static let opened = Ledger.opened
     /// A transfer is written, and nobody was told.
     static let committed = Ledger.committed
+    /// The shop has got an agent's order, and nobody was told.
+    static let ordered = "order.placed"
     /// A holder has raised the fence and read, and writes next.
     static let raised = "register.raised"
     /// A holder has written, and still holds the lock.
@@ -56,13 +58,13 @@ enum Points {
         let ofLocks: [String] = [asking, confirming, granted]
         return switch workload {
         case .jobs: [begun, effected] + ofPrograms
-        case .agents: ofLocks + [decided, acted, opened, committed]
+        case .agents: ofLocks + [decided, acted, opened, committed, ordered]
         case .races: ofLocks + [decided, acted, sending, stored]
         case .counter, .election, .leader, .readers: ofLocks + [raised, written]
         }
     }
 
     static let all =
-        [decided, acted, asking, confirming, granted, opened, committed, raised, written, sending, stored]
+        [decided, acted, asking, confirming, granted, opened, committed, ordered, raised, written, sending, stored]
         + [aimed, inside, begun, effected] + ofPrograms
 }

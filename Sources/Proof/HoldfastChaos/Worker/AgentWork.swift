@@ -96,9 +96,11 @@ struct AgentWork: Sendable {
     /// The shop knows keys: a repeated order is the first one.
     private var order: AnyTool {
         let isKeyed = seat.settings.mutant != .keyOff
-        return AnyTool(name: "order", description: "Orders a receipt.", effect: .idempotent) { [outside] _, context in
+        return AnyTool(name: "order", description: "Orders a receipt.", effect: .idempotent) {
+            [outside, runtime = seat.runtime] _, context in
             let key = isKeyed ? context.idempotencyKey : "\(context.idempotencyKey):\(context.attempt)"
             try outside.happen("order", context, key: key)
+            await runtime.reach(Points.ordered)
             return "ordered"
         }
     }
