@@ -20,7 +20,7 @@ struct ArchiveMover: Sendable {
     func moveAll(progress: (ArchiveKind, Int) -> Void) async throws(RunError) {
         try await store.settleTombstones()
         for status in RunStatus.allCases where status.isOver {
-            let source: RedisArgument = RedisArgument(store.key(.runs, status.rawValue))
+            let source = RedisArgument(store.key(.runs, status.rawValue))
             try await drain(source, of: .run, before: cutoff.microseconds / 1000, progress)
         }
         for kind in ArchiveKind.allCases {
@@ -157,7 +157,7 @@ struct ArchiveMover: Sendable {
             // Only LangGraph's runs have the namespace in the name of their thread.
             for name in [thread.runThread, thread.name] {
                 let owner: RunStore = try await store.installation.owning(thread: name)
-                let active: RedisCommand = RedisCommand("HGET", RedisArgument(owner.key(.thread, name)), "active")
+                let active = RedisCommand("HGET", RedisArgument(owner.key(.thread, name)), "active")
                 if try await !owner.send(active).isNull { return true }
             }
             return false

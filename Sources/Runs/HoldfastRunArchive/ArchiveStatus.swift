@@ -117,7 +117,7 @@ extension RunStore {
             try await read(all: commands).reduce(0) { $0 + Int($1.integer ?? 0) }
         }
         let ended: [RedisArgument] = RunStatus.allCases.filter(\.isOver).map { RedisArgument(key(.runs, $0.rawValue)) }
-        let stuckKey: RedisArgument = RedisArgument(key(.archive, "stuck"))
+        let stuckKey = RedisArgument(key(.archive, "stuck"))
         let notes: [RedisReply] = try await read(all: [
             RedisCommand("HGET", archiveKey, "swept"), RedisCommand("HLEN", stuckKey),
             RedisCommand("HRANDFIELD", stuckKey, 10, "WITHVALUES"),

@@ -49,7 +49,7 @@ extension AgentRuns {
     /// Waits a moment for the active run of a thread, and ends it if it was cancelled or abandoned.
     /// - Returns: that run, if it needs a process and has none.
     func awaitTurn(in thread: String, of store: RunStore) async throws -> String? {
-        let question: RedisCommand = RedisCommand("HGET", RedisArgument(store.key(.thread, thread)), "active")
+        let question = RedisCommand("HGET", RedisArgument(store.key(.thread, thread)), "active")
         var stalled: String?
         if let active = try await store.send(question).text, let state = try await store.attendance(of: active) {
             if state.isCancelled || state.isUnattended, try await awaitEnd(ofBlocking: active) { return nil }

@@ -119,7 +119,7 @@ final class RunRouter: Subqueues {
         let store: RunStore = runs.store.part(in: partition)
         if !isForUnfitRuns { await announce(in: store) }
         if isIdle, absentKey(in: partition) != nil { return }
-        let key: RedisArgument = RedisArgument(store.key(.routes, runs.queue.text))
+        let key = RedisArgument(store.key(.routes, runs.queue.text))
         // The worker reports a store that is away, and the next refresh makes up for this one.
         guard
             let reply = try? await store.send(
