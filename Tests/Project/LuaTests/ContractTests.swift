@@ -4,7 +4,7 @@ import HoldfastLocks
 import HoldfastRedis
 import Testing
 
-/// What `holdfast cluster script` shows a reviewer.
+/// These tests check the text that `holdfast cluster script` shows a reviewer.
 @Suite struct ContractTests {
     @Test func eachScriptPrintsItsKeysArgumentsAndReplies() {
         for script in Scripts.runs + JobScripts.catalogue + LockScripts.catalogue {

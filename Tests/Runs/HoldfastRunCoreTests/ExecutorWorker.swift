@@ -34,7 +34,7 @@ struct ExecutorWorker {
     private var table: CallTable
     private var pending: [JournalEvent] = []
     private var writeTime: Instant?
-    /// What the worker knows of the store.
+    /// The worker's view of the store.
     private var seen: Int
     private var wakes: Int
     private var isSwitchedOff = false

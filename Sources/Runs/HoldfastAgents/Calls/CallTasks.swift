@@ -24,7 +24,7 @@ final class CallTasks: Sendable {
 
     init(signalling news: WakeUp) { self.news = news }
 
-    /// What ``next(until:_:)`` has just returned.
+    /// The end that ``next(until:_:)`` has just returned.
     var latest: End {
         guard let end = ends.withLock({ $0.latest.take() }) else { preconditionFailure("a task has ended") }
         return end

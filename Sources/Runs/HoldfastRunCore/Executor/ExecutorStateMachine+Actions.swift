@@ -1,6 +1,6 @@
 package import HoldfastRuntime
 
-/// What goes into the machine, and what comes out. An index always names a call of the table's last position.
+/// The machine takes events and returns actions. An index always names a call of the table's last position.
 extension ExecutorStateMachine {
     /// The result of the last action.
     package enum Event: Sendable {
@@ -90,7 +90,7 @@ extension ExecutorStateMachine {
         case left(RunExit)
     }
 
-    /// What the executor observes at an event, beside the table.
+    /// The executor observes these facts at an event, beside the table.
     package struct Facts: Sendable {
         /// One for each call of the position.
         package var orders: [CallOrder]

@@ -10,7 +10,7 @@ package import HoldfastRuntime
 /// 3. It exchanges results and requests with the code, and waits for one thing to happen (`+Waiting`).
 ///
 /// Each write throws if this worker has lost the run, and the machine then gets no further event. Since an effect
-/// starts only after its own write, such a worker starts none, whatever its checks have found. Whoever has begun
+/// starts only after its own write, such a worker starts none, whatever its checks have found. The caller that began
 /// the execution then frees all its locks.
 package struct ExecutorStateMachine: Sendable {
     /// The action whose result comes next.

@@ -42,7 +42,7 @@ package struct StepSequencer: Sendable {
         case starting
         case running
         case ended(RunEnd)
-        /// It has been told to unwind, perhaps after this end. What it says from then on is no part of the history.
+        /// It has been told to unwind, perhaps after this end. Its later requests are no part of the history.
         case unwound(RunEnd?)
     }
 
@@ -72,7 +72,7 @@ package struct StepSequencer: Sendable {
     /// The answers that ``isPatched(_:)`` has given, in this execution or an earlier one.
     private var patches: [String: Bool]
     private let copies: CopyNames
-    /// What ``take(_:mayAsk:)`` hands over next.
+    /// ``take(_:mayAsk:)`` hands these over next.
     private var requests = Requests()
 
     /// - Parameters:

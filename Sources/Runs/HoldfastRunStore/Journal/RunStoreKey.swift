@@ -57,7 +57,7 @@ package enum RunStoreKey: String, Sendable, CaseIterable {
     case archive
     /// The ids of the store's encryption keys, and a key that exists only while a script reseals entries.
     case encryption, resealing
-    /// What the store knows about the outboxes of databases.
+    /// The store's records of the outboxes of databases.
     case outbox
     case outboxMarks = "outbox:marks"
     /// See ``CommitLockLog``.
