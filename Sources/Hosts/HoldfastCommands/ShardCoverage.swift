@@ -7,7 +7,7 @@ enum ShardCoverage {
     private static var lists: [any ParsableCommand.Type] {
         [
             InfoCommand.self, QueueList.self, JobList.self, FailedList.self, LimitsCommand.self, CronList.self,
-            AgentList.self, AgentApprovals.self,
+            AgentList.self, RunsCommand.self, AgentApprovals.self,
         ]
     }
 

@@ -12,9 +12,9 @@ struct RunsCommand: AsyncParsableCommand {
               holdfast runs --state failed --since 2h
             """)
 
-    @OptionGroup var command: AgentList
+    @OptionGroup var options: RunListOptions
 
-    func run() async throws { try await command.run() }
+    func run() async throws { try await options.run() }
 }
 
 /// `holdfast doctor`
@@ -29,9 +29,9 @@ struct DoctorCommand: AsyncParsableCommand {
               holdfast doctor --json --fail-on error
             """)
 
-    @OptionGroup var command: ClusterDoctor
+    @OptionGroup var options: DoctorOptions
 
-    func run() async throws { try await command.run() }
+    func run() async throws { try await options.run() }
 }
 
 /// `holdfast dashboard`
@@ -46,7 +46,7 @@ struct DashboardCommand: AsyncParsableCommand {
               holdfast dashboard --port 8080
             """)
 
-    @OptionGroup var command: ServeStart
+    @OptionGroup var options: ServeOptions
 
-    func run() async throws { try await command.run() }
+    func run() async throws { try await options.run() }
 }

@@ -32,6 +32,13 @@ struct CommandLineTests {
         }
     }
 
+    @Test(arguments: ["runs", "doctor", "dashboard"])
+    func aShortcutNamesItselfInItsUsage(_ name: String) async throws {
+        let help = try await holdfast(name, "--help").output
+        #expect(help.firstMatch(of: /USAGE: holdfast ([a-z ]+) [<\[]/)?.1 == name[...])
+        #expect(try await holdfast(name, "--unknown").error.contains("See 'holdfast \(name) --help'"))
+    }
+
     @Test(arguments: ["--help", "help"])
     func theHelpBeginsWithTheCommandsInGroups(_ word: String) async throws {
         let help: String = try await holdfast(word).output

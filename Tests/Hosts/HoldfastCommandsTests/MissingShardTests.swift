@@ -25,7 +25,7 @@ import Testing
         ("info", .lists("queue")), ("info --json", .lists("queue")), ("queue list", .lists("queue")),
         ("job list", .lists("job")), ("failed list broken", .lists("failed")), ("limits", .lists("limit")),
         ("cron list", .lists("cron")), ("agent list", .lists("run")), ("agent approvals", .lists("run")),
-        ("cluster doctor", .namesShard),
+        ("runs", .lists("run")), ("cluster doctor", .namesShard),
 
         ("/", .lists("run")), ("/runs", .lists("run")), ("/jobs", .lists("queue")),
         ("/queues/broken", .namesShard), ("/costs", .namesShard), ("/locks", .namesShard),

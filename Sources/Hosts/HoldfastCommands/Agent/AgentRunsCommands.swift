@@ -14,6 +14,13 @@ struct AgentList: AsyncParsableCommand {
               holdfast agent list --agent clerk --state failed --since 2h
             """)
 
+    @OptionGroup var options: RunListOptions
+
+    func run() async throws { try await options.run() }
+}
+
+/// The options and the work of that command, which `holdfast runs` shares.
+struct RunListOptions: ParsableArguments {
     @OptionGroup var selection: RunFilterOptions
 
     @Option(help: ArgumentHelp("The maximum number of runs to list, 1 to 10000.", valueName: "count"))

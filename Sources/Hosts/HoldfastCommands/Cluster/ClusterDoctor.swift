@@ -36,6 +36,13 @@ struct ClusterDoctor: AsyncParsableCommand {
               holdfast cluster doctor --json --fail-on error
             """)
 
+    @OptionGroup var options: DoctorOptions
+
+    func run() async throws { try await options.run() }
+}
+
+/// The options and the work of that command, which `holdfast doctor` shares.
+struct DoctorOptions: ParsableArguments {
     enum Threshold: String, ExpressibleByArgument, CaseIterable { case warning, error }
 
     @Option(help: ArgumentHelp("The lowest severity that leads to exit status 1.", valueName: "severity"))

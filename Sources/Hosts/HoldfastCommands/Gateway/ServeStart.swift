@@ -34,6 +34,13 @@ struct ServeStart: AsyncParsableCommand {
               holdfast serve --host 0.0.0.0 --tokens tokens --name gateway.example.com
             """)
 
+    @OptionGroup var options: ServeOptions
+
+    func run() async throws { try await options.run() }
+}
+
+/// The options and the work of that command, which `holdfast dashboard` shares.
+struct ServeOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The address to listen on.", valueName: "address"))
     var host = "127.0.0.1"
 
