@@ -9,8 +9,8 @@ package struct IdentityMap<Value> {
 
     package var isEmpty: Bool { entries.isEmpty }
 
-    /// In the order in which their owners were added.
-    package var values: [Value] { entries.values.sorted { $0.number < $1.number }.map(\.value) }
+    /// In the order in which their owners were added. Each step reads this, and a key path would be built each time.
+    package var values: [Value] { entries.values.sorted { $0.number < $1.number }.map { $0.value } }
 
     package subscript(owner: ObjectIdentifier) -> Value? {
         get { entries[owner]?.value }

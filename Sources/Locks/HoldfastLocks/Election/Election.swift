@@ -79,7 +79,7 @@ public struct Election: Sendable {
     private func announce() {
         let publish = RedisCommand.encodePrefix(
             "PUBLISH", [RedisArgument(locks.keys.channel(name)), ""], missing: 0)
-        for node in locks.nodes { node.client.submit(publish, to: IgnoredReply(), tag: 0) }
+        for node in locks.nodes { node.client.submit(publish, to: IgnoredReply.shared, tag: 0) }
     }
 
     private struct Sighting {
@@ -132,9 +132,4 @@ public struct Election: Sendable {
         guard let leader, case .some(.some(let before)) = reported else { return true }
         return leader.term > before.term
     }
-}
-
-/// For a command whose reply nobody needs.
-private final class IgnoredReply: ReplySink {
-    func receive(_ outcome: ReplyOutcome, tag: Int) {}
 }

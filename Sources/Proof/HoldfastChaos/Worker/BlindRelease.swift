@@ -16,15 +16,8 @@ final class BlindRelease: Sendable {
         for client in clients {
             for name in lease.names {
                 let command = RedisCommand.encodePrefix("DEL", ["holdfast:lock:\(name.text)"], missing: 0)
-                client.submit(command, to: Ignored.shared, tag: 0)
+                client.submit(command, to: IgnoredReply.shared, tag: 0)
             }
         }
     }
-}
-
-/// For answers that nobody waits for.
-private final class Ignored: ReplySink {
-    static let shared = Ignored()
-
-    func receive(_ outcome: ReplyOutcome, tag: Int) {}
 }

@@ -8,6 +8,13 @@ public protocol ReplySink: AnyObject, Sendable {
     func receive(_ outcome: ReplyOutcome, tag: Int)
 }
 
+/// For a command whose reply nobody needs.
+package final class IgnoredReply: ReplySink {
+    package static let shared: IgnoredReply = .init()
+
+    package func receive(_ outcome: ReplyOutcome, tag: Int) {}
+}
+
 public enum ReplyOutcome {
     /// A reply, valid only during the call. It can be an error reply: see ``ReplyCursor/kind``.
     case reply(ReplyCursor)

@@ -4,16 +4,12 @@ import Synchronization
 /// The databases of this process that can repeat strict reads. Any call with an effect may rest on such a read, also
 /// one of its run's parent, so the call's own tool cannot be expected to know them.
 package enum LocalRepeaters {
-    private static let known = Mutex((byOwner: IdentityMap<RepeatedRead.Repeater>(), all: [RepeatedRead.Repeater]()))
+    private static let known: Mutex<IdentityMap<RepeatedRead.Repeater>> = .init(IdentityMap())
 
-    /// Each step reads this, so it is kept in order.
-    static var all: [RepeatedRead.Repeater] { known.withLock { $0.all } }
+    static var all: [RepeatedRead.Repeater] { known.withLock { $0.values } }
 
     /// - Parameter repeater: Nil removes that of the owner.
     package static func set(_ repeater: RepeatedRead.Repeater?, of owner: ObjectIdentifier) {
-        known.withLock { known in
-            known.byOwner[owner] = repeater
-            known.all = known.byOwner.values
-        }
+        known.withLock { $0[owner] = repeater }
     }
 }

@@ -18,7 +18,7 @@ package struct CommitLockLog: Sendable {
             RedisCommand.encodePrefix("HINCRBY", [key, RedisArgument(database), microseconds], missing: 0),
             RedisCommand.encodePrefix("EXPIRE", [key, RedisArgument(Self.keptSeconds)], missing: 0),
         ]
-        for command in commands { store.client.submit(command, to: UnreadReply(), tag: 0) }
+        for command in commands { store.client.submit(command, to: IgnoredReply.shared, tag: 0) }
     }
 
     /// For each database, the share of each of the last seconds in which its lock was held. It may lack some zeros.
@@ -36,8 +36,4 @@ package struct CommitLockLog: Sendable {
     }
 
     private func key(ofSecond second: Int) -> RedisArgument { RedisArgument(store.key(.commitLock, "\(second)")) }
-}
-
-private final class UnreadReply: ReplySink {
-    func receive(_ outcome: ReplyOutcome, tag: Int) {}
 }
