@@ -16,7 +16,7 @@ public final class RedisClient: Sendable {
     let mayTransact = Atomic<Bool>(false)
     let evictionGuard: Mutex<EvictionGuard> = Mutex(EvictionGuard())
     let routing: Mutex<Routing> = Mutex(Routing())
-    package let storage: ClientStorage = ClientStorage()
+    package let storage: ClientStorage = .init()
 
     /// Creates a client, which begins to connect immediately. To wait for the connection, call ``ready(within:)``.
     /// - Parameters:

@@ -11,7 +11,8 @@ import Testing
         for path in try FileManager.default.subpathsOfDirectory(atPath: sources.path) where path.hasSuffix(".swift") {
             let text = try String(contentsOf: sources.appending(path: path), encoding: .utf8)
             // The first text of a declaration is the script's name.
-            declared += text.components(separatedBy: " RedisScript(").dropFirst().map {
+            let spelled = text.replacingOccurrences(of: " RedisScript = .init(", with: " RedisScript(")
+            declared += spelled.components(separatedBy: " RedisScript(").dropFirst().map {
                 String($0.drop { $0 != "\"" }.dropFirst().prefix { $0 != "\"" })
             }
         }

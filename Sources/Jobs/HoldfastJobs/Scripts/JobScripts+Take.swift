@@ -129,7 +129,7 @@ extension JobScripts {
             return out
             """)
 
-    static let ring: RedisScript = RedisScript(
+    static let ring: RedisScript = .init(
         name: "ring", names: Lua.names,
         contract: """
             Wakes an idle worker for each of these queues that has jobs.

@@ -10,7 +10,7 @@ extension LockScripts {
 
     enum ClaimPlace: String, ScriptParameter { case run, expected, members, isSuperseded }
 
-    static let claimPlace: RedisScript = RedisScript(
+    static let claimPlace: RedisScript = .init(
         name: "members.claim", needsRunID: true, names: names(with: ClaimPlace.self) + keysOfNode,
         contract: """
             Gives a server a new identity. If it has voted until now, it no longer does, and counts as one that forgot.
@@ -35,7 +35,7 @@ extension LockScripts {
         return 1
         """)
 
-    static let recordMember: RedisScript = RedisScript(
+    static let recordMember: RedisScript = .init(
         name: "members.record", needsRunID: true, names: changeNames,
         contract: """
             Records the identity of another place's server.
@@ -53,7 +53,7 @@ extension LockScripts {
 
     enum BeginWait: String, ScriptParameter { case run, expected, waited }
 
-    static let beginWait: RedisScript = RedisScript(
+    static let beginWait: RedisScript = .init(
         name: "members.wait", needsRunID: true, names: names(with: BeginWait.self) + keysOfNode,
         contract: """
             Notes that a majority has recorded the server's identity, and begins its wait for the predecessor's leases.
@@ -76,7 +76,7 @@ extension LockScripts {
         """)
 
     /// Lua: ends the script unless the server is the incarnation that the client has read, with the same membership.
-    private static let checkUnchanged: LuaFragment = LuaFragment(
+    private static let checkUnchanged: LuaFragment = .init(
         defines: "server", names: changeNames,
         """
         local server = redis.call('INFO', 'server')

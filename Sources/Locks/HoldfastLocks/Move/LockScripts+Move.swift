@@ -4,7 +4,7 @@ import HoldfastRedis
 extension LockScripts {
     enum Invite: String, ScriptParameter { case invitation }
 
-    static let invite: RedisScript = RedisScript(
+    static let invite: RedisScript = .init(
         name: "invite", needsRunID: true, names: names(with: Invite.self) + keysOfNode,
         contract: """
             Leaves an `Invitation` on a new node. It changes nothing else, so the node may be one of the old ones.
@@ -22,7 +22,7 @@ extension LockScripts {
 
     enum Retire: String, ScriptParameter { case run, cluster, nodes, index, maximumTTL, advice }
 
-    static let retire: RedisScript = RedisScript(
+    static let retire: RedisScript = .init(
         name: "retire", needsRunID: true, names: names(with: Retire.self) + keysOfNode,
         contract: """
             Takes a node out of its cluster for good. Releases still work, and the high-water mark stays.
@@ -53,7 +53,7 @@ extension LockScripts {
 
     enum NameSuccessor: String, ScriptParameter { case field, value, successor }
 
-    static let nameSuccessor: RedisScript = RedisScript(
+    static let nameSuccessor: RedisScript = .init(
         name: "successor", names: names(with: NameSuccessor.self) + keysOfNode,
         contract: """
             Records the `Successor`, unless another one is recorded.
@@ -74,7 +74,7 @@ extension LockScripts {
         return 1
         """)
 
-    static let join: RedisScript = RedisScript(
+    static let join: RedisScript = .init(
         name: "join", needsRunID: true, names: names(with: Admit.self) + keysOfNode,
         contract: """
             Makes an invited node that is retired, or has never voted, a voter of the new cluster. It never votes there

@@ -90,7 +90,7 @@ extension LockScripts {
         \(extendSharedStep)
         """)
 
-    static let verifyShared: RedisScript = RedisScript(
+    static let verifyShared: RedisScript = .init(
         name: "verify.shared", names: extendSharedNames,
         contract: """
             Tells whether `extendShared` would renew a reader's hold. It changes nothing, so it may run beside the

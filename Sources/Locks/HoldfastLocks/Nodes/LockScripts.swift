@@ -260,7 +260,7 @@ package enum LockScripts {
         """)
 
     /// Lua: reads the node's ``Vote``, and ends the script unless the last argument has the run id in it.
-    static let checkVoter: LuaFragment = LuaFragment(
+    static let checkVoter: LuaFragment = .init(
         defines: "vote floor high maximum", names: names,
         """
         local vote = redis.call('HGET', $nodeKey, $nodeField.vote)

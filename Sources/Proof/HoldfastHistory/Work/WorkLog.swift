@@ -32,7 +32,7 @@ package struct WorkLog: Sendable {
     /// Why the job of a paused worker is not repeated; nil if it is.
     package private(set) var pauseCaveat: String?
     /// Of first executions only. A repetition may take other branches, and is never aimed at.
-    private var sightings: PlaceSightings = PlaceSightings()
+    private var sightings: PlaceSightings = .init()
     /// Indexes of ``executions``: by id, and of those under way by worker and id.
     private var byID: [String: [Int]] = [:]
     private var open: [String: [String: Int]] = [:]

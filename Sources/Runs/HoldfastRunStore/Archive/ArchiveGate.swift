@@ -98,7 +98,7 @@ package enum ArchiveGate {
             return missing(kind, name) or isStored(kind, name) and redis.call('ZSCORE', overrides(kind), name)
             """)
 
-    static let describe: RedisScript = RedisScript(
+    static let describe: RedisScript = .init(
         ofRuns: "agent.archive.describe",
         contract: """
             Reads an `ArchiveRecord`.

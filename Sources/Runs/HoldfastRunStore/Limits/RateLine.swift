@@ -86,7 +86,7 @@ enum RateLine {
             return { due - MS }
             """)
 
-    static let leave: RedisScript = RedisScript(
+    static let leave: RedisScript = .init(
         ofRuns: "agent.rate.leave", parameters: "name id requests window",
         contract: """
             Takes a run out of the line.

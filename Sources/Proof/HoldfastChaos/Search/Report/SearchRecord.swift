@@ -64,7 +64,7 @@ struct SearchRecord: Sendable {
     }
 
     func checklist(acceptsPartial: Bool) -> Checklist {
-        var checklist: Checklist = Checklist(acceptsPartial: acceptsPartial)
+        var checklist: Checklist = .init(acceptsPartial: acceptsPartial)
         checklist.add(
             tested: outcomes.count { $0.wasReached && $0.doubt == nil },
             untested: outcomes.compactMap { outcome in outcome.doubt.map { "\(outcome.scene.situation.title): \($0)" } }
