@@ -116,7 +116,7 @@ class Ours:
 
     def struck(self, server, process):
         for line in open(os.path.join(server.directory.name, "struck")):
-            if line.endswith("\n") and json.loads(line)["what"] == "blow":
+            if line.endswith("\n") and json.loads(line)["what"] == "fault":
                 return json.loads(line)["time"]["microseconds"] / 1e6
         return None
 
