@@ -133,7 +133,7 @@ def test_an_attempt_that_has_ended_does_not_commit(open_shop):
     def slow(db) -> None:
         db.execute("INSERT INTO refunds (order_id, cents) VALUES (1, %s)", [hf.call().attempt])
         if hf.call().attempt == 1:
-            time.sleep(2)
+            eventually(lambda: "(try 2" in holdfast("agent", "show", hf.call().run), pause=0.1)
 
     hf.run_sync("slow", lambda run: [shop.get(2), slow()])
     [(_, attempt)] = shop.refunds()
