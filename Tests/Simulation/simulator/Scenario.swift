@@ -1,3 +1,5 @@
+import HoldfastRedis
+
 /// What one seed simulates. The machine `main` plays the people and the judge, and meets no fault.
 enum Scenario: String, CaseIterable, Codable {
     case locks, quorums, maintenance, jobs, calls, races, limits, events, replay, bridge, amnesia
@@ -28,7 +30,9 @@ enum Scenario: String, CaseIterable, Codable {
             ]
         case .quorums: QuorumTrial.Plot.allCases.map(\.rawValue)
         case .maintenance: MaintenanceTrial.Step.allCases.map(\.rawValue)
-        case .jobs: ["job recovered", "stale completion refused", "job retried", "job lease lost", "restart"]
+        case .jobs:
+            ["job recovered", "stale completion refused", "job retried", "job lease lost", "job given back"]
+                + JobTrial.scripts.map { "restart after \($0.name)" }
         case .calls: ["job recovered", "job lease lost", "unknown outcome", "look-up", "late request", "resumed"]
         case .races: ["job recovered", "unknown outcome", "conflict"]
         case .limits, .events: ["job recovered"]

@@ -1,9 +1,9 @@
 import HoldfastHistory
-import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime
 
 @testable import HoldfastChaos
+@testable import HoldfastJobs
 
 /// Workers execute plain, delayed, failing and dependent jobs, each with one effect under its idempotency key.
 final class JobTrial: @unchecked Sendable {
@@ -12,6 +12,12 @@ final class JobTrial: @unchecked Sendable {
         let failsAtFirst: Bool
         let after: String?
     }
+
+    /// The scripts that producers and workers call by themselves.
+    static let scripts: [RedisScript] = [
+        JobScripts.enqueue, JobScripts.register, JobScripts.take, JobScripts.complete, JobScripts.promote,
+        JobScripts.renew, JobScripts.repair, JobScripts.returnLostTakes, JobScripts.wake, JobScripts.deregister,
+    ]
 
     private let main: Machine
     private var keys: Set<String> = []
@@ -27,6 +33,7 @@ final class JobTrial: @unchecked Sendable {
             [.kill, .pause, .reset, .delay, .cut, .restart, .drift], most: world.draw(1...8),
             gap: world.pick([100, 600]), lease: WorkerProcess.lease, on: fleet, from: main
         ) { ["store"] }
+        if world.oneIn(2) { nemesis.restartServer(after: world.pick(Self.scripts)) }
         for number in 0..<world.draw(3...14) {
             try await enqueue(number, in: queue)
             try await main.sleep(for: world.milliseconds(0...60))
@@ -53,7 +60,8 @@ final class JobTrial: @unchecked Sendable {
         let after = number > 0 && options.start == nil && world.oneIn(4) ? "job-\(world.draw(0...number - 1))" : nil
         options.dependencies = try after.map { [try JobID($0)] } ?? []
         let order: [String: any Encodable] = [
-            "milliseconds": world.draw(0...100), "failsAtFirst": world.oneIn(6), "after": after,
+            "milliseconds": world.draw(0...(world.oneIn(12) ? 2500 : 100)), "failsAtFirst": world.oneIn(6),
+            "after": after,
         ]
         let job = try NewJob("effect", keywords: order, options: options)
         let operation = main.history.begin(HistoryFunction.enqueue, [.text("job-\(number)")])
@@ -77,6 +85,9 @@ final class JobTrial: @unchecked Sendable {
             if order.failsAtFirst, isFirst { throw Unexpected("it fails once") }
         }
         let recorder = JobRecorder(machine.history)
+        if world.oneIn(3) {
+            world.after(world.milliseconds(1...1500)) { machine.add { process.stop(atOnce: world.oneIn(2)) } }
+        }
         try await withThrowingTaskGroup(of: Void.self) { [handlers] group in
             if world.mutant == .twoStepClaim {
                 group.addTask { try await TwoStepClaim("effects", process.client, runtime: machine).run() }

@@ -55,6 +55,12 @@ final class WorkerProcess: @unchecked Sendable {
         worker.loopWakeUp.signal()
     }
 
+    /// A worker that stops at once gives its jobs back.
+    func stop(atOnce: Bool) {
+        shutdown(in: nil)
+        if atOnce { worker?.shutdown() }
+    }
+
     /// The store's next replies are lost with their connection, or with the whole machine.
     func loseReplies(andDie dies: Bool) {
         world.tell("\(machine.hostName) loses its next replies\(dies ? ", and dies" : "")")
@@ -72,6 +78,7 @@ final class WorkerProcess: @unchecked Sendable {
         case .staleCompletionRefused: path = "stale completion refused"
         case .leaseLost: path = "job lease lost"
         case .failed: path = "job retried"
+        case .returned: path = "job given back"
         default: return
         }
         world.reach(path)

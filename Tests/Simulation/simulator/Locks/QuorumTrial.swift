@@ -7,6 +7,7 @@ import HoldfastRuntime
 struct QuorumTrial {
     enum Plot: String, CaseIterable {
         case sharedNodeForgets = "the only shared node forgets"
+        case sharedNodeLosesPower = "the only shared node loses the end of its log"
         case twoServers = "two servers have one place"
         case readersMeetFloor = "readers meet a higher floor"
         case crowd = "a crowd waits"
@@ -25,7 +26,8 @@ struct QuorumTrial {
         workload.keys = plot == .readersMeetFloor ? 2 : 1
         workload.concurrency = plot == .readersMeetFloor ? 3 : 1
         workload.pause = world.milliseconds(plot == .crowd ? 1...20 : 100...300)
-        let site = try await LockSite(main, workload, nodes: 3, syncsEveryWrite: true)
+        let claimsToSync = plot != .sharedNodeLosesPower || world.mutant == .unsyncedNodeVotes
+        let site = try await LockSite(main, workload, nodes: 3, syncsEveryWrite: claimsToSync)
         let fleet = site.startClients(plot == .crowd ? 4 : 2)
         let nemesis = Nemesis([], most: 0, gap: 1, lease: workload.lockTTL, on: fleet, from: main) { site.hosts }
         func wipe(_ host: String) {
@@ -44,6 +46,14 @@ struct QuorumTrial {
             for _ in 1...4 {
                 try await main.sleep(for: world.milliseconds(400...1000))
                 wipe("node3")
+            }
+        case .sharedNodeLosesPower:
+            split(for: .seconds(4))
+            for _ in 1...4 {
+                let synced = world.hosts["node3"]?.logLength ?? 0
+                try await main.sleep(for: world.milliseconds(400...1000))
+                nemesis.note("restart", "node3", for: .milliseconds(50))
+                world.hosts["node3"]?.restart(after: .milliseconds(50), keeping: .upTo(synced))
             }
         case .twoServers:
             nemesis.note("supersede", "node3", for: .seconds(9))

@@ -17,6 +17,8 @@ enum Mutant: String, CaseIterable {
     case rejoinAtOnce = "rejoin-at-once"
     /// A node grants and renews for a client that still counts the vote of a superseded server.
     case votesTwice = "votes-twice"
+    /// A node that does not sync each write is taken for one that does, and so votes right after a restart.
+    case unsyncedNodeVotes = "unsynced-node-votes"
     case restoreOff = "restore-off"
     case releaseOnce = "release-once"
     case keyOff = "key-off"
@@ -55,7 +57,7 @@ enum Mutant: String, CaseIterable {
         case .naiveToken: (.locks, [.tokens])
         case .countedOut: (.quorums, [.leases])
         case .lineOff: (.quorums, [.order])
-        case .rejoinAtOnce, .votesTwice: (.quorums, [.tokens, .tenures])
+        case .rejoinAtOnce, .votesTwice, .unsyncedNodeVotes: (.quorums, [.tokens, .tenures])
         case .restoreOff: (.maintenance, [.leader, .progress])
         case .releaseOnce: (.maintenance, [.freeLocks])
         case .keyOff, .twoStepClaim, .staleCompletion: (.jobs, [.jobs])
@@ -129,8 +131,7 @@ enum Mutant: String, CaseIterable {
                     in: RunScripts.append)
             ]
         case .fenceOff, .releaseWithoutCompare, .rejoinAtOnce, .keyOff, .twoStepClaim, .answerOff,
-            .stoppingWorkerGoesOn,
-            .hastyLookUp, .lapseCountsAsEnd, .readsOff, .witnessOff:
+            .stoppingWorkerGoesOn, .unsyncedNodeVotes, .hastyLookUp, .lapseCountsAsEnd, .readsOff, .witnessOff:
             []
         }
     }

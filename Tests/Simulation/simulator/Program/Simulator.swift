@@ -19,6 +19,7 @@ struct Simulator: ParsableCommand {
             Examples:
               scripts/simulate.sh --seeds 1000
               scripts/simulate.sh locks --seed 873 --trace
+              scripts/simulate.sh --optimized --seeds 10000
               scripts/simulate.sh --mutants
               scripts/simulate.sh --mutant naive-token --seed 12 --seeds 1
             """)
@@ -26,6 +27,9 @@ struct Simulator: ParsableCommand {
     /// From so many seeds on, each rare path must have been reached.
     private static let longRun: Int = 300
     private static let storyLines: Int = 40
+    /// How this build is started. The optimiser removes suspension points, so a seed holds only for its build.
+    private static let command: String =
+        "scripts/simulate.sh" + (CommandLine.arguments[0].contains("/release/") ? " --optimized" : "")
 
     @Argument(help: "The scenarios. Default: all.")
     var scenarios: [Scenario] = []
@@ -153,6 +157,6 @@ struct Simulator: ParsableCommand {
             gap <= 0 ? result.story : result.story.prefix(5) + ["(\(gap) lines)"] + result.story.dropFirst(5 + gap)
         for line in story.dropLast(result.violations.count) { print("  \(line)") }
         let subject = batch.mutant.map { "--mutant \($0.rawValue) --seeds 1" } ?? batch.scenario.rawValue
-        print("  To replay it: scripts/simulate.sh \(subject) --seed \(result.seed) --trace")
+        print("  To replay it: \(Self.command) \(subject) --seed \(result.seed) --trace")
     }
 }

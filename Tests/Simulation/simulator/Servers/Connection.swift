@@ -49,6 +49,7 @@ final class Connection: ByteStream, @unchecked Sendable {
                 sent += max(0, bytes[sent...].withUnsafeBytes { Glibc.write(socket, $0.baseAddress, $0.count) })
                 server.step()
             }
+            world.afterRequest(server, bytes)
         }
     }
 

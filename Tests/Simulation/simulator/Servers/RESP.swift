@@ -9,7 +9,7 @@ enum RESP {
     }
 
     /// The fields of INFO that Holdfast needs. Most others measure the real process, and so differ from run to run.
-    private static let keptFields: Set<Substring> = [
+    private static let keptFields: [StaticString] = [
         "redis_version", "redis_mode", "server_mode", "run_id", "uptime_in_seconds", "role", "maxmemory",
         "maxmemory_policy", "evicted_keys", "aof_enabled", "aof_last_write_status", "rdb_last_bgsave_status",
         "second_repl_offset", "connected_slaves", "loading",
@@ -52,11 +52,21 @@ enum RESP {
         let (pieces, rest) = pieces(of: bytes)
         let kept = encode(pieces) { string in
             guard string.starts(with: "# ".utf8) || string.starts(with: "txt:# ".utf8) else { return nil }
-            let lines = String(decoding: string, as: UTF8.self).split(separator: "\r\n" as Character)
-            return (lines.filter { keptFields.contains($0.prefix { $0 != ":" }) } + ["used_memory:1000000", ""])
-                .joined(separator: "\r\n")
+            var lines: [UInt8] = []
+            var start = string.startIndex
+            while let end = find("\r\n", in: bytes, from: start), end < string.endIndex {
+                if keptFields.contains(where: { isLine(of: $0, bytes[start..<end]) }) {
+                    lines += bytes[start..<end + 2]
+                }
+                start = end + 2
+            }
+            return String(decoding: lines, as: UTF8.self) + "used_memory:1000000\r\n"
         }
         return kept + rest
+    }
+
+    static func contains(_ word: String, in bytes: [UInt8]) -> Bool {
+        pieces(of: bytes).pieces.contains { $0.string?.elementsEqual(word.utf8) == true }
     }
 
     /// One line for people. Long or binary strings, such as scripts, appear as their lengths.
@@ -67,6 +77,12 @@ enum RESP {
             return isShown ? String(decoding: word, as: UTF8.self) : "<\(word.count) bytes>"
         }
         .joined(separator: " ")
+    }
+
+    private static func isLine(of field: StaticString, _ line: ArraySlice<UInt8>) -> Bool {
+        let length = field.utf8CodeUnitCount
+        guard line.count > length, line[line.startIndex + length] == UInt8(ascii: ":") else { return false }
+        return field.withUTF8Buffer { line.starts(with: $0) }
     }
 
     private static func find(_ text: StaticString, in bytes: [UInt8], from start: Int = 0) -> Int? {

@@ -14,7 +14,7 @@ final class Server: @unchecked Sendable {
 
     let name: String
     var connections: [Connection] = []
-    private let syncsEveryWrite: Bool
+    let syncsEveryWrite: Bool
     private let directory: String
     private var process: pid_t?
     private var control: Int32 = -1

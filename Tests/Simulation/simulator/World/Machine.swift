@@ -23,7 +23,7 @@ final class Machine: Runtime, ByteTransport, @unchecked Sendable {
     var losesReplies: Bool = false
     private var work: [(strand: SimulatedStrand?, run: () -> Void)] = []
 
-    private(set) lazy var history: HistoryWriter = HistoryWriter(
+    private(set) lazy var history: HistoryWriter = .init(
         client: hostName, number: Int(processID), runtime: self
     ) {
         world.record.history.append($0)

@@ -1,4 +1,5 @@
 import HoldfastHistory
+import HoldfastRedis
 import HoldfastRuntime
 
 enum Fault: String, CaseIterable {
@@ -8,7 +9,7 @@ enum Fault: String, CaseIterable {
     case reset, delay, cut
     /// Each machine is cut off from another minority of the servers.
     case ring
-    /// A server restarts with its data, or empty.
+    /// A server restarts with its data, or empty. One that does not sync each write may lose the end of its log.
     case restart, wipe
     /// A server's clock runs up to 0.4% fast or slow, which locks must bear. A jump of seconds is beyond that.
     case drift, jump
@@ -53,7 +54,25 @@ final class Nemesis: @unchecked Sendable {
     /// Whether the last fault is so long over that nothing of it is on its way.
     var isCalm: Bool { world.now > troubleUntil + 500_000_000 }
 
-    func stop() { remaining = 0 }
+    func stop() {
+        remaining = 0
+        world.afterRequest = { _, _ in }
+    }
+
+    /// Lets a server die right after it has executed a call of this script, so that the reply is lost.
+    func restartServer(after script: RedisScript) {
+        var callsLeft = world.draw(1...3)
+        world.afterRequest = { [self] server, bytes in
+            guard callsLeft > 0, let digest = script.digest, RESP.contains(digest, in: bytes) else { return }
+            callsLeft -= 1
+            guard callsLeft == 0 else { return }
+            let down = world.milliseconds(1...lease / 2)
+            note("restart", server.name, for: down, "after \(script.name)")
+            world.reach("restart after \(script.name)")
+            for connection in server.connections { connection.reset() }
+            server.restart(after: down, keeping: .all)
+        }
+    }
 
     /// Writes a fault into the story and the history. It returns the time of its end.
     @discardableResult
@@ -95,7 +114,10 @@ final class Nemesis: @unchecked Sendable {
         case .restart, .wipe:
             let down = world.milliseconds(1...lease / 2)
             note(fault.rawValue, host, for: down)
-            world.hosts[host]?.restart(after: down, keeping: fault == .wipe ? .nothing : .all)
+            guard let server = world.hosts[host] else { return }
+            let losesEnd = !server.syncsEveryWrite && world.oneIn(2)
+            let kept: Server.Data = losesEnd ? .upTo(world.draw(0...server.logLength)) : .all
+            server.restart(after: down, keeping: fault == .wipe ? .nothing : kept)
         case .drift:
             note("drift", host)
             world.hosts[host]?.setClock(partsPerMillion: world.draw(-4000...4000))

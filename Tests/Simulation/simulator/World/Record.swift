@@ -19,7 +19,7 @@ struct Record {
     nonisolated(unsafe) static var isPrinted: Bool = false
 
     /// It covers each byte on the network with its time, so two runs with one digest were the same.
-    var digest: Hasher = Hasher()
+    var digest: Hasher = .init()
     /// The faults and the main events, for people.
     var story: [String] = []
     var reached: Set<String> = []

@@ -2,7 +2,7 @@ import HoldfastRedis
 import HoldfastRuntime
 
 /// The simulation that is running. The process has only one thread, so nothing here needs a lock.
-nonisolated(unsafe) var world: World = World(seed: 0, mutant: nil, directory: "")
+nonisolated(unsafe) var world: World = .init(seed: 0, mutant: nil, directory: "")
 
 /// Owns the only thread, the clock and the seed. It runs one piece of work at a time, in the order that the seed gives.
 final class World {
@@ -18,7 +18,7 @@ final class World {
     /// The number of the pieces of work so far.
     private(set) var steps: Int = 0
     var random: SeededGenerator
-    var record: Record = Record()
+    var record: Record = .init()
     var machines: [Machine] = []
     /// The servers by the host names that lead to them.
     var hosts: [String: Server] = [:]
@@ -27,6 +27,8 @@ final class World {
     var current: Machine?
     /// Is called after each piece of work, with its machine.
     var afterStep: (Machine) -> Void = { _ in }
+    /// Is called when a server has executed these bytes, and before its replies arrive.
+    var afterRequest: (Server, [UInt8]) -> Void = { _, _ in }
     /// The latest first.
     private var alarms: [Alarm] = []
 

@@ -9,7 +9,7 @@ import HoldfastRuntime
 final class SearchWorld: @unchecked Sendable {
     static let root: String = "root"
 
-    let plan: SearchPlan = SearchPlan(seed: world.seed)
+    let plan: SearchPlan = .init(seed: world.seed)
     /// People's way to the store, which never fails.
     let runs: AgentRuns
     /// The keys under which each intent has had an effect.

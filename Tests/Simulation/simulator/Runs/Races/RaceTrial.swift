@@ -4,7 +4,7 @@ import HoldfastRuntime
 /// Runs one race to its end, and answers its questions.
 struct RaceTrial: Sendable {
     private let site: RunSite
-    private let outside: RaceWorld = RaceWorld()
+    private let outside: RaceWorld = .init()
 
     init(_ main: Machine) throws { site = try RunSite(main) }
 
