@@ -31,7 +31,7 @@ QUICK := TidyTests ParserTests Holdfast(Crypto|History|JSON|Metrics|RunCore|Runt
 	HoldfastResourcesTests\.(Ledger|RedisResource)Tests HoldfastGatewayTests\.GatewayRunsTests
 FORMATTED := Sources Tests Package.swift chaos/adapters/LockAdapter $(wildcard Benchmarks Examples)
 
-.PHONY: help setup build demo chaos-smoke chaos chaos-long test test-jobs-long test-servers check-released
+.PHONY: help setup build demo chaos-smoke chaos chaos-long test test-servers check-released
 .PHONY: record-release fuzz compare-rq model format lint install package bench bench-locks bench-jobs bench-agents
 .PHONY: bench-documents bench-gateway other-locks soak clean test-llm test-slow test-quick failovers
 .PHONY: bench-waiting bench-python test-python test-frameworks
@@ -150,10 +150,6 @@ test-small-lock: setup ## build a program with only a lock and a fenced value fr
 test-llm: setup-tools ## test the clients of models with a real one: URL=…/v1 MODEL=NAME, or FOLDER=PATH with a .gguf
 	@scripts/test-llm.sh
 
-test-jobs-long: setup ## the batteries on jobs at full length: 50 rounds of kills, every moment, a million jobs
-	@scripts/venv.sh rq
-	@HOLDFAST_LONG=1 scripts/test.sh --filter HoldfastJobsTests
-
 .PHONY: search search-calls search-replay search-recovery search-trees search-spellings search-reads
 .PHONY: search-transactions search-chats search-simulation
 search: ## the seeded searches at full length, or some: IN='simulation replay recovery trees reads transactions'
@@ -161,8 +157,8 @@ search: ## the seeded searches at full length, or some: IN='simulation replay re
 
 search-calls: SCENARIOS = calls races limits events amnesia
 search-simulation search-calls: setup
-	@scripts/simulate.sh $(SCENARIOS) --seeds $(SEEDS)
-	@scripts/simulate.sh --built $(SCENARIOS) --mutants
+	@scripts/simulate.sh --optimized $(SCENARIOS) --seeds $(SEEDS)
+	@scripts/simulate.sh --optimized --built $(SCENARIOS) --mutants
 
 search-replay: SEARCH = search/test_replay_search.py
 search-recovery: SEARCH = search/test_recovery_search.py

@@ -2,7 +2,7 @@
 
 Examples:
   python3 -m scripts.suites check
-  python3 -m scripts.suites slow .build/debug/holdfastPackageTests.xctest KillTests frameworks/test_w
+  python3 -m scripts.suites slow .build/debug/holdfastPackageTests.xctest SoakTests frameworks/test_w
 """
 
 import argparse

@@ -4,7 +4,7 @@ import Parsers
 import Testing
 
 @Suite(.timeLimit(.minutes(30))) struct ParserTests {
-    /// `make test-jobs-long` sets it.
+    /// For a long run: `HOLDFAST_LONG=1 scripts/test.sh --filter ^ParserTests`.
     private static let rounds = Environment.variable("HOLDFAST_LONG") == nil ? 60 : 200_000
 
     /// A crash ends the test process: the last line of the output says which parser it was.

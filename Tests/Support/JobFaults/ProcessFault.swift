@@ -29,8 +29,6 @@ public final class ProcessFault: Sendable {
 
 /// The points besides the calls of scripts.
 public enum Points {
-    /// The worker has received a job that it has taken.
-    public static let taken = "taken"
     /// The handler runs and has done nothing yet.
     public static let running = "running"
     /// The handler has done its effect, but the outcome is not recorded.

@@ -39,18 +39,14 @@ struct JobWorker {
         configuration.crashLimit = 20
         let worker = try Worker(
             queues: try arguments[2].split(separator: ",").map { try QueueName($0) }, client: client,
-            handlers: handlers, configuration: configuration
-        ) { event in
-            report(event)
-            if case .taken = event { fault?.reach(Points.taken) }
-        }
+            handlers: handlers, configuration: configuration, observe: report)
         let handler = try SignalHandler(.terminate) { worker.shutdown() }
         defer { handler.remove() }
         try await worker.run()
         await client.close()
     }
 
-    private static func report(_ event: WorkerEvent) {
+    @Sendable private static func report(_ event: WorkerEvent) {
         func ended(_ info: ExecutionInfo, _ outcome: String) {
             Report(.ended, job: "\(info.jobID)", outcome).send()
         }

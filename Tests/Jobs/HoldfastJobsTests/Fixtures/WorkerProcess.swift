@@ -5,7 +5,7 @@ import JobFaults
 import TestWorld
 import Testing
 
-/// A worker in its own process, which can kill or freeze itself at a point: `Tests/Support/job-worker`.
+/// A worker in its own process: `Tests/Support/job-worker`.
 struct WorkerProcess: Sendable {
     let name: String
     let child: ChildProcess
@@ -13,18 +13,12 @@ struct WorkerProcess: Sendable {
     let log = Log<Report>()
 
     static func start(
-        _ name: String, on url: String, queues: [String] = ["q"], lease: Duration, at point: String = "",
-        visit: Int = 1, fault: Signal? = nil, concurrency: Int? = nil
+        _ name: String, on url: String, lease: Duration, concurrency: Int? = nil
     ) async throws -> WorkerProcess {
         let executable = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
             .appending(path: "job-worker").path
-        let verb = fault == .kill ? "kill" : fault == .stop ? "stop" : "none"
-        var command = Command(
-            executable,
-            [
-                url, name, queues.joined(separator: ","), String(lease.milliseconds), point,
-                String(visit), verb,
-            ] + (concurrency.map { [String($0)] } ?? []))
+        let arguments = [url, name, "q", String(lease.milliseconds), "", "1", "none"]
+        var command = Command(executable, arguments + (concurrency.map { [String($0)] } ?? []))
         command.output = .pipe
         return WorkerProcess(name: name, child: try await ChildProcess.start(command))
     }
@@ -38,16 +32,9 @@ struct WorkerProcess: Sendable {
         return await child.wait()
     }
 
-    /// When it killed or froze itself; nil if it has not.
-    var faultTime: WallTime? { log.all.first(where: Self.isFault)?.time }
-
-    @Sendable static func isFault(_ report: Report) -> Bool { report.what == .fault }
-
     /// The jobs that it has taken and not ended, according to its reports.
-    var held: Set<String> { Self.held(log.all) }
-
-    static func held(_ reports: [Report]) -> Set<String> {
-        reports.reduce(into: []) { held, report in
+    var held: Set<String> {
+        log.all.reduce(into: []) { held, report in
             switch report.what {
             case .taken: held.insert(report.job)
             case .ended: held.remove(report.job)

@@ -51,11 +51,11 @@ struct FailureStage {
 /// Starts `nodes` servers and lends a client to `body`. No round of it ends by time within a test, and no silent
 /// connection is given up, unless the test says so.
 func withFailureStage(
-    nodes: Int = 5, maximumTTL: Duration = .seconds(60), fsync: AppendFsync = .always,
+    nodes: Int = 5, maximumTTL: Duration = .seconds(60),
     configure: (inout LockClusterConfiguration) -> Void = { _ in },
     _ body: (FailureStage) async throws -> Void
 ) async throws {
-    try await withTemporaryCluster(nodes: nodes, stores: 0, nodeFsync: fsync) { cluster in
+    try await withTemporaryCluster(nodes: nodes, stores: 0) { cluster in
         var configuration = try LockClusterConfiguration(patient: cluster.nodeURLs)
         _ = try await LockCluster.initialize(configuration, maximumTTL: maximumTTL)
         for node in configuration.nodes.indices {

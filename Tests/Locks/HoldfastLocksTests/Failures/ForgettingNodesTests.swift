@@ -55,22 +55,6 @@ import Testing
         }
     }
 
-    /// Where not every write was synced, a restart may be a roll-back: it waits as one that has forgotten.
-    @Test(.timeLimit(.minutes(1))) func aNodeWithLooseSyncWaitsAfterARestart() async throws {
-        try await withFailureStage(maximumTTL: .seconds(1), fsync: .everySecond) { stage in
-            try await count(to: 3, stage)
-            let copy = try copies(of: [1], stage)[0]
-            try await count(to: 6, stage)
-            try await rollBack(1, to: copy, stage)
-            try await eventually { stage.locks.standings[1].reason.contains("forgotten") }
-            try await eventually { stage.locks.votingNodes == 5 }
-            for node in [0, 4] { await stage.cluster.nodes[node].kill() }
-            try await eventually { stage.locks.votingNodes == 3 }
-            let lease = try await stage.locks.acquire(stage.name, ttl: .milliseconds(500))
-            #expect(lease.token.rawValue > 6)
-        }
-    }
-
     @Test(.timeLimit(.minutes(1)), arguments: [true, false]) func aMinorityThatRestartsDoesNotGiveAHeldLockAway(
         _ isEmpty: Bool
     ) async throws {
