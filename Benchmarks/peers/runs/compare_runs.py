@@ -60,7 +60,8 @@ def main() -> None:
     for work, title in WORKS.items():
         others = [f"{cell(work, peer[work])} ({ours[work] / peer[work]:.2f})" for peer in peers.values()]
         table.append([title, cell(work, ours[work]), *others])
-    show(table, options.json, "The number in brackets is Holdfast's time divided by that of DBOS.")
+    print("A number in brackets is Holdfast's time divided by that of DBOS.")
+    show(table, options.json)
 
 
 if __name__ == "__main__":
