@@ -7,7 +7,7 @@ import Testing
     func theNamesOfARun(_ run: String) {
         let (stem, work) = (RunNames.stem(of: run), ToolContext(runID: run, step: 1, index: 0).workName)
         let ids = [work, ToolContext.taskID(work, 2), RunNames.id(forKey: run, of: "ann")]
-        for id in ids + ["-3", "-t4", "-w5", "-j1-0", "-j1-0w"].map({ stem + $0 }) {
+        for id in ids + ["-3", "-t4", "-w5", "-j1-0", "-j1-0w", "-j1-0t2w"].map({ stem + $0 }) {
             #expect(RunNames.isDerived(id: id), "\(id)")
         }
     }

@@ -127,13 +127,11 @@ extension CallExecutor {
     func result(
         of wait: ToolWait, _ index: Int, _ tool: AnyTool
     ) async throws(RunError) -> WaitResult? {
-        func take() async throws(RunError) -> WaitResult? {
-            try await store.take(
-                wait, for: run, at: state.calls.keyPlace(of: index), effect: tool.effect,
-                mayHaveActed: state.calls.mayHaveActed(index, tool))
+        func read() async throws(RunError) -> WaitResult? {
+            try await store.result(of: wait, effect: tool.effect, mayHaveActed: state.calls.mayHaveActed(index, tool))
         }
-        guard let source = tool.resultSource else { return try await take() }
-        return try await source.observing(take)
+        guard let source = tool.resultSource else { return try await read() }
+        return try await source.observing(read)
     }
 
     func attempt(_ index: Int, _ order: CallOrder, _ arguments: JSONValue) -> AgentLoop.PlannedCall {
@@ -235,14 +233,24 @@ extension CallExecutor {
         switch (entry.event, state.calls[index].stage) {
         case (.asked, _): marks = [.opensQuestion(place)]
         case (.ended, .asking): marks = [.closesQuestion(place)]
-        case (.deferred(_, let wait, _), _):
-            marks = try await store.follow(wait, for: run, at: state.calls.keyPlace(of: index))
+        case (.deferred(_, let wait, let attempt), _):
+            marks = try await store.follow(wait, for: run, at: state.calls.keyPlace(of: index), attempt: attempt)
             machine.polled.reset(place)
         default: break
         }
         if case .asked = entry.event { await flushOutput() }
-        record(entry, marks: marks)
+        record(entry, about: index, marks: marks)
         // Nothing stays locked while a person thinks.
         if case .asked = entry.event { await host.locks.endTurn() }
+    }
+
+    /// If the event ends a wait for a job, that job is followed no longer once the event is stored.
+    mutating func record(_ entry: JournalEvent, about index: Int, marks: [EntryMark] = []) {
+        let stage = state.calls[index].stage
+        let attempt = state.calls[index].attempt
+        record(entry, marks: marks)
+        guard case .deferred(.job(let job, _)) = stage, state.calls[index].stage != stage else { return }
+        journal.endedFollowers.append(
+            JobFollowers(of: job, for: run, at: state.calls.keyPlace(of: index), attempt: attempt))
     }
 }

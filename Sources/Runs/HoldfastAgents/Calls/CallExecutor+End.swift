@@ -74,9 +74,9 @@ extension CallExecutor {
             else { continue }
             switch (result.outcome, wait) {
             case (.succeeded(let value), _):
-                record(state.calls.end(index, orders[index], .returned(value), spent: result.spent))
+                record(state.calls.end(index, orders[index], .returned(value), spent: result.spent), about: index)
             case (.failed(let message), .job):
-                record(state.calls.end(index, orders[index], .failed(message), spent: result.spent))
+                record(state.calls.end(index, orders[index], .failed(message), spent: result.spent), about: index)
             // The call stays open, so that resuming the run resumes its child too.
             default: break
             }

@@ -24,7 +24,7 @@ extension StepDriver {
             guard let awaited = started.toCancel.first else { return false }
             let undo = executor.state.calls.place(0)
             let reason = "the run \(awaited), which the step has started, must end before the undo"
-            let marks = try await executor.store.follow(.run(awaited), for: executor.run, at: undo)
+            let marks = try await executor.store.follow(run: awaited, for: executor.run)
             let now = executor.runtime.wallTime
             executor.record(.blocked(undo, Blockage(reason: reason, run: nil, until: now)), marks: marks)
             try await executor.commit()

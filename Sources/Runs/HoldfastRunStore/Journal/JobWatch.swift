@@ -1,7 +1,7 @@
 package import HoldfastJobs
 import HoldfastRedis
 
-/// A repeating job that wakes a run whose job has ended, until the run has taken the result.
+/// A repeating job that wakes a run whose job has ended, until the run has recorded the result.
 ///
 /// A dependent of the job, the alarm, wakes the run at once. But it is not freed if the job is stopped, canceled or
 /// deleted, and it is used up if a failed job is requeued. The watch adds nothing to the journal while the job is live.

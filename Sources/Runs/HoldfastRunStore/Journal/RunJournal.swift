@@ -80,6 +80,8 @@ package struct RunJournal: Sendable {
     package var effects = EffectTerms()
     private var lastReply: Instant = Instant(nanoseconds: 0)
     private var pending: [MarkedEvent] = []
+    /// Those of the waits that the pending events end.
+    package var endedFollowers: [JobFollowers] = []
 
     /// The execution of the run's job. A worker may write while it holds the lease of this execution.
     package struct Activation: Sendable {
@@ -265,6 +267,7 @@ package struct RunJournal: Sendable {
             bytes += size
             pending = []
             self.effects = effects
+            for followers in exchange(&endedFollowers, with: []) { await followers.discard(in: store) }
             return .written
         case "controls":
             controls = try store.learnControls(reply.array?.last?.text ?? "")

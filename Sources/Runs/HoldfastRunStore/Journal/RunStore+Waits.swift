@@ -63,32 +63,17 @@ extension RunStore {
 
     /// Lets the end of a job wake the run. A time is passed to the store when the run begins to wait.
     /// - Returns: the marks of the entry `deferred`, by which the store follows a run and cancels a job.
-    package func follow(_ wait: ToolWait, for run: String, at place: CallPlace) async throws(RunError) -> [EntryMark] {
+    package func follow(
+        _ wait: ToolWait, for run: String, at place: CallPlace, attempt: Int
+    ) async throws(RunError) -> [EntryMark] {
         if case .run(let other) = wait { return try await follow(run: other, for: run) }
         guard case .job(let job, _) = wait, let home = try await home(of: run) else { return [] }
-        do {
-            let (alarm, watch) = try Self.followers(of: run, at: place)
-            var alarming = JobOptions(id: alarm, resultTTL: .span(.zero), description: "wakes agent run \(run)")
-            alarming.dependencies = [job]
-            alarming.toleratesFailedDependencies = true
-            var watching: JobOptions = [.id(watch), .resultTTL(.span(.zero)), .delay(JobWatch.firstPause)]
-            watching.repetition = JobWatch.repetition
-            let followers: [NewJob] = [
-                try NewJob(RunScripts.alarmFunction, keywords: ["run": run, "alarm": ""], options: alarming),
-                try NewJob(
-                    RunScripts.watchFunction, keywords: ["run": run, "job": job.text, "alarm": alarm.text],
-                    options: watching),
-            ]
-            // A job can only wait for one of its own partition.
-            let beside: RunStore = try await locate(job)
-            for follower in followers { try await beside.enqueueUnlessLive(follower, in: home.callbacks) }
-        } catch {
-            throw RunError(error)
-        }
+        try await JobFollowers(of: job, for: run, at: place, attempt: attempt).enqueue(in: home.callbacks, self)
         return Self.isOwn(job, run, place) ? [.ownsJob(job.text)] : []
     }
 
-    private func follow(run id: String, for run: String) async throws(RunError) -> [EntryMark] {
+    /// - Returns: the marks by which the store lets the end of the run `id` wake `run`.
+    package func follow(run id: String, for run: String) async throws(RunError) -> [EntryMark] {
         let holder: RunStore = try await locate(id)
         // A script cannot follow a chain from a run that is in the archive.
         let other: String = hasArchiveURL ? try await holder.latest(of: id) : id
@@ -100,51 +85,31 @@ extension RunStore {
         return []
     }
 
-    private static func followers(of run: String, at place: CallPlace) throws(JobsError) -> (alarm: JobID, watch: JobID)
-    {
-        let stem: String = "\(RunNames.stem(of: run))-j\(place.step)-\(place.index)"
-        return (try JobID(stem), try JobID(stem + "w"))
-    }
-
     /// A previous worker may have enqueued it.
-    private func enqueueUnlessLive(_ job: NewJob, in queue: QueueName) async throws(JobsError) {
+    func enqueueUnlessLive(_ job: NewJob, in queue: QueueName) async throws(JobsError) {
         do { try await Queue(queue, client: client, keys: keys).enqueue([job]) } catch {
             if error.code != .alreadyLive { throw error }
         }
     }
 
-    /// Deletes a job of ``follow(_:for:at:)``, unless it is gone or is just running.
+    /// Deletes a job of ``JobFollowers``, unless it is gone or is just running.
     package func discard(_ id: JobID, evenIfRunning: Bool = false) async throws(JobsError) {
         do { try await JobAdministration(client, keys: keys).delete(id, evenIfRunning: evenIfRunning) } catch {
             if error.code != .noSuchJob, error.code != .wrongState { throw error }
         }
     }
 
-    /// The result that a call waits for, with the tokens that it cost. Nil if there is no result yet. With the result,
-    /// the job is followed no longer.
+    /// The result that a call waits for, with the tokens that it cost. Nil if there is no result yet.
     /// - Parameter mayHaveActed: Whether an earlier attempt of the call may have taken effect.
-    package func take(
-        _ wait: ToolWait, for run: String, at place: CallPlace, effect: ToolEffect, mayHaveActed: Bool
+    package func result(
+        of wait: ToolWait, effect: ToolEffect, mayHaveActed: Bool
     ) async throws(RunError) -> WaitResult? {
         switch wait {
         case .until: return nil
         case .run(let child): return try await locate(child).result(ofRun: child)
         case .job(let id, let queue):
             do throws(JobsError) {
-                let holder: RunStore = try await locate(id)
-                guard
-                    let result = try await holder.result(
-                        ofJob: id, in: queue, effect: effect, mayHaveActed: mayHaveActed)
-                else { return nil }
-                let (alarm, watch) = try Self.followers(of: run, at: place)
-                // Side by side, they share one sync of the store.
-                async let other: JobsError? = {
-                    do throws(JobsError) { try await holder.discard(alarm) } catch { return error }
-                    return nil
-                }()
-                try await holder.discard(watch, evenIfRunning: true)
-                if let error = await other { throw error }
-                return result
+                return try await locate(id).result(ofJob: id, in: queue, effect: effect, mayHaveActed: mayHaveActed)
             } catch {
                 throw RunError(error)
             }

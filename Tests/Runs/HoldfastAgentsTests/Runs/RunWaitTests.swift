@@ -117,6 +117,38 @@ private struct Delay: Error, Equatable {
         }
     }
 
+    /// A worker that has lost the run deletes the followers of the first attempt, and that request arrives late.
+    @Test func aLateDeletionSparesTheFollowersOfTheNextAttempt() async throws {
+        try await RunFixture.with { fixture in
+            let queue = try Queue("long", client: fixture.client)
+            let agent = try Agent.scripted([render(in: queue)], .init(calls: [.init("render")]), .init(say: "done"))
+            let callbacks = Queue(fixture.runs.queue.callbacks, client: fixture.client)
+            let jobs = JobAdministration(fixture.client)
+            @Sendable func followers() async throws -> [String] {
+                let keys = ["deferred", "scheduled"].map { RedisArgument("rq:\($0):\(callbacks.name)") }
+                let reply = try await fixture.client.send(RedisCommand("ZUNION", arguments: [2] + keys))
+                return (reply.array ?? []).compactMap(\.text)
+            }
+            try await fixture.runs.start("test", "go", id: "r")
+            try await fixture.serving({ _ in agent }) {
+                try await fixture.until(.waiting)
+                let first = try await followers()
+                try #require(first.count == 2)
+                try await jobs.delete(try await queue.waiting()[0])
+                try await makeDue(callbacks)
+                try await eventually { try await !fixture.runs.approvals().isEmpty }
+                try await fixture.runs.decide("r:1:0", RunDecision(.approve(arguments: nil), by: "eve"))
+                try await eventually { try await queue.counts().queued == 1 }
+                try await fixture.until(.waiting)
+                for id in first { _ = try? await jobs.delete(try JobID(id)) }
+                try #require(try await followers().count == 2)
+                try await jobs.cancel(try await queue.waiting()[0])
+                try await makeDue(callbacks)
+                try await eventually { try await followers().isEmpty }
+            }
+        }
+    }
+
     @Test func forManyJobsWithOneLookAtEach() async throws {
         try await RunFixture.with { fixture in
             let queue = try Queue("long", client: fixture.client)
