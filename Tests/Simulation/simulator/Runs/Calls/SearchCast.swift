@@ -61,6 +61,7 @@ struct SearchCast: Sendable {
                 if let last = process.lastStep, last.node == node.name, last.number < context.step {
                     world.violate(.shutdown, "\(name) began in a worker that stops")
                 }
+                if context.attempt <= outside.fences[context.idempotencyKey] ?? 0 { throw Unexpected("fenced") }
                 do {
                     return try await outside.deliver(
                         intent, key: context.idempotencyKey, on: process, step: (node.name, context.step))

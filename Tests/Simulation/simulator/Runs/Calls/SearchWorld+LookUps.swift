@@ -27,12 +27,15 @@ extension SearchWorld {
     func lookUp(of intent: SearchPlan.Intent, on machine: Machine) -> LookUp? {
         guard let kind = intent.lookUp else { return nil }
         let span = world.mutant == .hastyLookUp ? .zero : Self.landsWithin
-        return LookUp(landsWithin: kind == .fencing ? nil : span, fences: kind == .fencing) { [self] _, _ in
+        return LookUp(landsWithin: kind == .fencing ? nil : span, fences: kind == .fencing) { [self] _, context in
             world.reach("look-up")
             if world.oneIn(8) { throw Unexpected("no answer") }
             if world.oneIn(12) { try await machine.die() }
             land(intent, dueBy: machine.wallTime)
-            if kind == .fencing { late.removeAll { $0.intent.name == intent.name } }
+            if kind == .fencing {
+                late.removeAll { $0.intent.name == intent.name }
+                fences[context.idempotencyKey] = max(fences[context.idempotencyKey] ?? 0, context.attempt)
+            }
             world.tell("\(machine.hostName) looks \(intent.name) up, and finds \(count(intent))")
             return count(intent) > 0 ? .found("done") : .notFound
         }

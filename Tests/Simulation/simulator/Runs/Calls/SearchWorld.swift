@@ -15,6 +15,8 @@ final class SearchWorld: @unchecked Sendable {
     /// The keys under which each intent has had an effect.
     var effects: [String: [String]] = [:]
     var late: [LateRequest] = []
+    /// By idempotency key: the last attempt that a look-up has told the other side to refuse.
+    var fences: [String: Int] = [:]
     var processes: [String: WorkerProcess] = [:]
     /// The outcomes of polled work, by its id.
     var tasks: [String: Result<JSONValue, ToolError>] = [:]
