@@ -1,11 +1,13 @@
 """An operator lists effects, and undoes them."""
 
 import json
+import re
 import subprocess
+import uuid
 from datetime import datetime, timezone
 
 import pytest
-from support import PATIENCE, holdfast, store, until_waiting, worker
+from support import PATIENCE, eventually, holdfast, store, until_waiting, worker
 
 import holdfast_agents as hf
 
@@ -66,18 +68,29 @@ def test_an_effect_shows_the_runs_that_it_has_started(controls, client, name):
     client.cancel(f"{name}-1")
 
 
-def test_effects_are_undone_once_from_the_newest_while_their_agent_is_held(controls, name, shelf):
+def write_three_times(controls, shelf):
+    """Return the writing agent, or None if a lock node was late. Then nothing may prove that no write came between."""
+    agent = f"test-{uuid.uuid4().hex}"
+    shelf.clear()
     for value, customer in [(1, "ann"), (2, "bob"), (3, "ann")]:
-        act(name, (shelf.put, "a", value), customer=customer)
+        act(agent, (shelf.put, "a", value), customer=customer)
+    journals = [store("XRANGE", f"rq:hf:journal:{one.run}", "-", "+") for one in controls.list(agent=agent).effects]
+    versions = re.findall(r'"after":"([^"]*)"', str(journals))
+    assert len(versions) >= 3
+    return agent if all(all(version.split(",")) for version in versions) else None
+
+
+def test_effects_are_undone_once_from_the_newest_while_their_agent_is_held(controls, shelf):
+    agent = eventually(lambda: write_three_times(controls, shelf))
     controls.switch("hold")
-    plan = controls.plan_undo(agent=name)
+    plan = controls.plan_undo(agent=agent)
     assert ([item.action for item in plan.items], shelf.undone) == (["undo"] * 3, [])
     other = controls.plan_undo([item.effect for item in plan.items[:2]])
     handles = [controls.undo(one) for one in (plan, other, plan)]
     with worker(shelf.put):
         assert [len(handle.result(PATIENCE)["undone"]) for handle in handles] == [3, 2, 3]
     assert (shelf, shelf.undone) == ({"a": 0}, [("a", 3, "ann"), ("a", 2, "bob"), ("a", 1, "ann")])
-    assert {item.reason for item in controls.plan_undo(agent=name).items} == {"it was undone already"}
+    assert {item.reason for item in controls.plan_undo(agent=agent).items} == {"it was undone already"}
 
 
 def test_an_undo_skips_and_names_what_it_must_not_touch(controls, name, shelf):
