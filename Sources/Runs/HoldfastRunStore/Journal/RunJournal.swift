@@ -80,7 +80,7 @@ package struct RunJournal: Sendable {
     package var effects = EffectTerms()
     private var lastReply: Instant = Instant(nanoseconds: 0)
     private var pending: [MarkedEvent] = []
-    /// Those of the waits that the pending events end.
+    /// The pending events end the waits of these followers, so the next write deletes them.
     package var endedFollowers: [JobFollowers] = []
 
     /// The execution of the run's job. A worker may write while it holds the lease of this execution.
