@@ -1,7 +1,7 @@
 """The same blows to workers of Python's rq and to ours, in one table: compare_rq.py JOB-WORKER VENV…
 
-JOB-WORKER is the program of Tests/Support/job-worker; every VENV holds an rq (scripts/venv.sh rq). All runs go side by side, each
-on a redis-server of its own, and end when every job is over, or after 150 s.
+JOB-WORKER is the program of Tests/Support/job-worker; every VENV holds an rq (scripts/venv.sh rq). All runs go side
+by side, each on a redis-server of its own, and end when every job is over, or after 150 s.
 """
 import json
 import os
@@ -194,7 +194,8 @@ def run(system, scenario, results):
                 if process:
                     system.end(process)
 
-HEAD = f"""{JOBS} jobs; rq with worker_ttl 20, maintenance_interval 2 and job_monitoring_interval 1 s instead of 420, 600 and
+HEAD = f"""{JOBS} jobs; rq with worker_ttl 20, maintenance_interval 2 and job_monitoring_interval 1 s instead of \
+420, 600 and
 30 s; holdfast with its default lease of {LEASE} s. Effects: rq has nothing to record them by, so each execution has its
 own; ours are recorded under the job's idempotency key on a fenced resource. Last back: from the blow until the last
 unfinished job was begun again, or given up. With rq's defaults an idle worker looks only when its blocking pop of 405 s
