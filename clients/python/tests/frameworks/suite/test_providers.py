@@ -102,14 +102,14 @@ async def test_a_run_waits_for_an_empty_account(kind, provider, name, status, co
 
 @in_loop
 async def test_input_stays_if_the_provider_refuses_every_request(kind, provider, name, effects):  # noqa: F811
-    """Providers answer 400 for an empty balance, an expired key or a wrong setting too."""
-    chat = kind(name)
+    """Providers answer 400 for an empty balance, an expired key or a wrong setting too, so the run waits."""
+    chat, refusals = kind(name), [REFUSAL] * 2  # These meet a request and its probe.
     async with hf.serving(chat.thing):
-        provider.change = lambda text, events: REFUSAL
-        assert (await say(chat, "I am Ada.", name)).status == "failed"
-        provider.change = lambda text, events: REFUSAL if effects.lines() else events
-        assert (await say(chat, "Pay.", name)).status == "failed"
-        provider.change = lambda text, events: events
+        provider.change = lambda text, events: refusals.pop() if refusals else events
+        assert (await say(chat, "I am Ada.", name)).status == "completed" and not refusals
+        refusals += [REFUSAL] * 2
+        provider.change = lambda text, events: refusals.pop() if refusals and effects.lines() else events
+        assert (await say(chat, "Pay.", name)).status == "completed" and not refusals
         assert (await say(chat, "Thanks.", name)).status == "completed"
     assert all(text in provider.requests[-1] for text in ("I am Ada.", "receipt"))
 
