@@ -10,7 +10,7 @@ PYTHON_TESTS: Path = Path("clients/python/tests")
 PYTHON_PARTS: int = 6
 """Each part of the usual Python tests starts its own servers, and short parts keep all lanes busy."""
 
-SHORT_LIST: tuple[str, ...] = ("tests/frameworks/test_released", "LuaTests.")
+SHORT_LIST: tuple[str, ...] = ("tests/frameworks/test_released", "tests/frameworks/test_do", "LuaTests.")
 """CI runs the slow suites whose names contain one of these, and all that run alone."""
 
 SIMULATE: list[str] = ["scripts/simulate.sh", "--built", "--jobs", "1"]

@@ -19,7 +19,7 @@ HANDED_OUT = {
     "AsyncRunHandle", "Erasure", "JobHandle", "ListedRun", "RunHandle", "RunPage", "Schedule", "Serving", "Emitter",
     "AsyncEffects", "Cap", "ControlChange", "ControlStatus", "EffectPage", "Effects", "RecordedEffect", "Switch",
     "HeldCall", "UndoItem", "UndoPlan", "Campaign", "Leader", "Leadership", "SharedLease", "RunAction",
-    "UnfinishedRun", "UnfinishedWork",
+    "UnfinishedRun", "UnfinishedWork", "Held",
 }  # fmt: skip
 
 
