@@ -64,7 +64,9 @@ def name():
 @pytest.fixture
 def controls(cluster):
     """The default client's `effects`. The test's switches, caps and undos end with it."""
-    yield (handle := hf.default_client().effects)
+    handle = hf.default_client().effects
+    handle.status()  # The client reads the variables at its first request, and the test may name an archive in them.
+    yield handle
     hf.tools.undos.clear()
     status = handle.status()
     for switch in status.switches:
