@@ -6,6 +6,7 @@ import itertools
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
+import psycopg
 import pytest
 import sqlalchemy as sa
 from shops import KINDS, ORMS, Order
@@ -204,13 +205,18 @@ def test_a_read_that_was_dropped_makes_the_next_write_unknown(shop):
     assert (hf.run_sync("pages", code), shop.cents()) == ("unknown", 101)
 
 
-def test_without_a_competitor_the_statements_are_few(shop):
+def test_without_a_competitor_the_statements_are_few(shop, monkeypatch):
     shop.sql("INSERT INTO orders SELECT id, 100 FROM generate_series(4, 50) id")
-    statements = []
+    statements, execute = [], psycopg.Cursor.execute
+
+    def counted(cursor, text, *args, **kwargs):
+        statements.append(text)
+        return execute(cursor, text, *args, **kwargs)
 
     def code(run):
         shop.list_all(), shop.get(1)
-        sa.event.listen(shop.engine, "before_cursor_execute", lambda _, __, text, *___: statements.append(text))
+        # SQLAlchemy's events would miss the statements that go straight to the driver.
+        monkeypatch.setattr(psycopg.Cursor, "execute", counted)
         shop.put(1, 7)
 
     hf.run_sync("counted", code)
