@@ -662,7 +662,7 @@ add(
                 "HoldfastAgents", "HoldfastChaos", "HoldfastCrashTesting", "HoldfastHistory", "HoldfastMain",
                 "HoldfastProcess", "HoldfastRaces", "LocalHTTPServer", "TestWorld",
             ]),
-        tests("HoldfastRacesTests", ["HoldfastRaces", "HoldfastRedis", "HoldfastRuntime", nioCore]),
+        tests("HoldfastRacesTests", ["HoldfastLocks", "HoldfastRaces", "HoldfastRedis", "HoldfastRuntime", nioCore]),
     ])
 
 add(

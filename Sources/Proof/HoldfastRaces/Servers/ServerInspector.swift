@@ -107,7 +107,14 @@ actor ServerInspector {
             guard let copy = copies[node], !copy.expires, let value = copy.value else { return nil }
             return RedisCommand("RESTORE", RedisArgument(key.key.name), 0, RedisArgument(value), "REPLACE")
         }
-        for client in [own, try client(.redisNode, node: node)] { _ = try await client.send(RedisCommand("FLUSHALL")) }
+        // The node claims its old identity, which the others know already, and then waits like any empty node. If a
+        // client gave it a new one, the restored node would count as superseded.
+        let runID = RedisArgument(try await own.ready().runID)
+        var emptying = RedisTransaction()
+        emptying.append(RedisCommand("FLUSHALL"))
+        emptying.append(RedisCommand("HSET", "holdfast:node", "claim", runID, "recorded", 1))
+        try await own.send(emptying)
+        _ = try await client(.redisNode, node: node).send(RedisCommand("FLUSHALL"))
     }
 
     /// Holdfast keeps an empty node from voting for as long as a lease can last, and the next run cannot wait for that.
