@@ -44,10 +44,11 @@ enum Payer {
     }
 
     static func test(
-        _ yaml: String, _ script: ScriptedModel? = onePayment, only: [String] = [], seed: UInt64 = 1, runs: Int = 100
+        _ yaml: String, _ script: ScriptedModel? = onePayment, only: [String] = [], seed: UInt64 = 1, runs: Int = 100,
+        acceptsPartial: Bool = false
     ) async throws -> CrashReport {
         var options = CrashTest.Options()
-        (options.only, options.seed, options.runs) = (only, seed, runs)
+        (options.only, options.seed, options.runs, options.acceptsPartial) = (only, seed, runs, acceptsPartial)
         return try await CrashTest(CrashFile(yaml: yaml, path: "/tmp/crash.yml")).run(script: script, options: options)
     }
 

@@ -28,7 +28,7 @@ import Testing
         let yaml = try await Payer.yaml()
         for seed in UInt64(1)...20 {
             let report = try await Payer.test(
-                yaml, Self.bills, only: ["kill-after", "lose-answer"], seed: seed, runs: 4)
+                yaml, Self.bills, only: ["kill-after", "lose-answer"], seed: seed, runs: 4, acceptsPartial: true)
             #expect(report.verdict == .valid && report.runs.count == 5, "seed \(seed): \(report.failures)")
         }
     }

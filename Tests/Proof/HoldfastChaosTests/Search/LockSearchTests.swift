@@ -75,7 +75,8 @@ import Testing
             record.outcomes = outcomes
             record.controls = controls
             if variant == "del-by-clock-briefly" { #expect(controls.contains { $0.hasPassed }) }
-            return record.judgements.filter { $0.verdict != .valid }
+            let decided = record.checklist(acceptsPartial: false).judgement("each scene was decided")
+            return (record.judgements + [decided]).filter { $0.verdict != .valid }
         }
         #expect(records[0].isEmpty)
         let advice = records.map { $0.first?.violations.first?.sentence ?? "" }
