@@ -15,10 +15,15 @@ from holdfast_agents._program import find_program
 
 @pytest.fixture(autouse=True)
 def dismissal(client, name):
-    """Other tests expect a doctor without warnings."""
+    """The dashboard shows only the oldest runs, and other tests expect a doctor without warnings."""
+
+    def dismiss_all():
+        for run in client.unfinished():
+            client.dismiss(run.id)
+
+    dismiss_all()
     yield
-    for run in client.unfinished():
-        client.dismiss(run.id)
+    dismiss_all()
 
 
 def command(*words):
