@@ -13,6 +13,7 @@ final class LockSite: @unchecked Sendable {
     /// The lock nodes that new clients are given.
     private(set) var hosts: [String]
     private let syncsEveryWrite: Bool
+    private var replaced: [Server] = []
 
     init(_ main: Machine, _ workload: Workload, nodes: Int, syncsEveryWrite: Bool) async throws {
         self.main = main
@@ -42,17 +43,26 @@ final class LockSite: @unchecked Sendable {
                 for connection in machine.connections where connection.host == host { connection.reset() }
             }
         }
+        if let server = world.hosts[host] { replaced.append(server) }
         Server(at: host, syncsEveryWrite: syncsEveryWrite)
         world.reach("superseded")
     }
 
+    /// The guide's first step after the loss of a majority. A replaced server that is empty cannot tell its clients to
+    /// leave it.
+    func stopReplacedServers() {
+        for server in replaced { server.stop() }
+        replaced = []
+    }
+
     /// Moves the locks to the present nodes and two more. As the guide says, it repeats a move that has failed, and
     /// gives its word that the old nodes are gone if most of them have lost their data.
-    func move() async throws {
+    func move(beforeEachAttempt: () -> Void) async throws {
         let added = [hosts.count + 1, hosts.count + 2].map { "node\($0)" }
         for host in added { Server(at: host, syncsEveryWrite: syncsEveryWrite) }
         var failures = 0
         try await main.wait(every: .milliseconds(500)) {
+            beforeEachAttempt()
             let move = LockMove(
                 of: nil, from: try configuration.nodes, to: try LockClient.configuration(of: hosts + added),
                 oldNodesAreGone: failures >= 10, transport: main, runtime: main)

@@ -64,8 +64,7 @@ struct LockTrial {
             try await main.sleep(until: Instant(nanoseconds: end))
             for machine in stragglers { machine.staleHosts = [:] }
         case .move:
-            nemesis.note("move", "all", for: site.workload.maximumTTL * 2)
-            try await site.move()
+            try await site.move { nemesis.note("move", "all", for: site.workload.maximumTTL * 2) }
             nemesis.note("move", "all", for: ttl * 2)
             // One client keeps the old list for a while.
             for (place, machine) in fleet.members.enumerated() {
@@ -95,7 +94,10 @@ struct LockTrial {
         let losses = world.record.history.filter { ["wipe", "restart", "supersede"].contains($0.value[1].text) }
         // A cluster whose nodes have all lost their record is gone.
         guard try await site.hasRecord() else { return }
-        if !losses.isEmpty { try await site.admitMajority() }
+        if !losses.isEmpty {
+            site.stopReplacedServers()
+            try await site.admitMajority()
+        }
         if try await !isGranted(within: limit) { world.violate(.progress, "no lock was granted after the last fault") }
     }
 }

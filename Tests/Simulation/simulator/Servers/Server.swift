@@ -58,14 +58,18 @@ final class Server: @unchecked Sendable {
 
     func restart(after pause: Duration, keeping data: Data) {
         guard process != nil else { return }
-        end()
-        for connection in connections { connection.closedByServer() }
+        stop()
         switch data {
         case .all: break
         case .nothing: try? FileManager.default.removeItem(atPath: directory)
         case .upTo(let length): truncate(logPath, length)
         }
         world.after(pause, start)
+    }
+
+    func stop() {
+        end()
+        for connection in connections { connection.closedByServer() }
     }
 
     func end() {
