@@ -1,4 +1,4 @@
-"""Measures each subject beside its peers, and rewrites its chart and table in docs/evidence/benchmarks.md.
+"""Measures each subject twice beside its peers, and rewrites its chart and table in docs/evidence/benchmarks.md.
 
 A subject that fails keeps its old figures, and the others are still measured. The medians stay in .build/bench-report.
 """
@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import docs_page
+import repeatability
 from comparison import report_of
 
 ROOT: Path = Path(__file__).resolve().parents[2]
@@ -144,7 +145,10 @@ def main() -> int:
         began = time.monotonic()
         try:
             disk = f"{sync_time() * 1000:.2f} ms for one sync"
-            docs_page.write(options.docs, name, measure(), f"*{origin}, {disk}: {method}.*")
+            earlier, latest = measure(), measure()
+            repeat = repeatability.compare(latest.table, earlier.table)
+            caption = f"*{origin}, {disk}: {method}, repeated within {repeat.largest_difference:.0%}.*"
+            docs_page.write(options.docs, name, docs_page.Section(latest.chart, repeat.table), caption)
         except subprocess.CalledProcessError:
             failed.append(name)
         print(f"== {name} took {time.monotonic() - began:.0f} s\n", file=sys.stderr)
