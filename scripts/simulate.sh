@@ -6,8 +6,10 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 program=.build/debug/simulator
 build=(scripts/build.sh)
+export SIMULATOR_COMMAND=scripts/simulate.sh
 if [[ "${1:-}" == --optimized ]]; then
     shift
+    SIMULATOR_COMMAND+=" --optimized"
     program=.build/simulator/release/simulator
     # The state machines check their invariants with `assert`, so this build keeps assertions.
     build=(env HOLDFAST_SIMULATOR=1 scripts/swift-build.sh -c release --scratch-path .build/simulator

@@ -30,9 +30,9 @@ struct QuorumTrial {
         let site = try await LockSite(main, workload, nodes: 3, syncsEveryWrite: claimsToSync)
         let fleet = site.startClients(plot == .crowd ? 4 : 2)
         let nemesis = Nemesis([], most: 0, gap: 1, lease: workload.lockTTL, on: fleet, from: main) { site.hosts }
-        func wipe(_ host: String) {
-            nemesis.note("wipe", host, for: .milliseconds(50))
-            world.hosts[host]?.restart(after: .milliseconds(50), keeping: .nothing)
+        func restartThirdNode(keeping data: Server.Data) {
+            nemesis.note(plot == .sharedNodeLosesPower ? "restart" : "wipe", "node3", for: .milliseconds(50))
+            world.hosts["node3"]?.restart(after: .milliseconds(50), keeping: data)
         }
         /// The two clients then have only the third node in common.
         func split(for span: Duration) {
@@ -41,19 +41,12 @@ struct QuorumTrial {
         }
         try await main.sleep(for: world.milliseconds(200...600))
         switch plot {
-        case .sharedNodeForgets:
-            split(for: .seconds(4))
-            for _ in 1...4 {
-                try await main.sleep(for: world.milliseconds(400...1000))
-                wipe("node3")
-            }
-        case .sharedNodeLosesPower:
+        case .sharedNodeForgets, .sharedNodeLosesPower:
             split(for: .seconds(4))
             for _ in 1...4 {
                 let synced = world.hosts["node3"]?.logLength ?? 0
                 try await main.sleep(for: world.milliseconds(400...1000))
-                nemesis.note("restart", "node3", for: .milliseconds(50))
-                world.hosts["node3"]?.restart(after: .milliseconds(50), keeping: .upTo(synced))
+                restartThirdNode(keeping: plot == .sharedNodeForgets ? .nothing : .upTo(synced))
             }
         case .twoServers:
             nemesis.note("supersede", "node3", for: .seconds(9))
@@ -62,7 +55,7 @@ struct QuorumTrial {
             split(for: .seconds(3))
             try await main.sleep(for: .seconds(2))
         case .readersMeetFloor:
-            wipe("node3")
+            restartThirdNode(keeping: .nothing)
             try await main.sleep(for: .seconds(8))
         case .crowd:
             nemesis.note("pause", fleet.members[0].hostName, for: .seconds(1))

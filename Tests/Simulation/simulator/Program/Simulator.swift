@@ -28,8 +28,7 @@ struct Simulator: ParsableCommand {
     private static let longRun: Int = 300
     private static let storyLines: Int = 40
     /// How this build is started. The optimiser removes suspension points, so a seed holds only for its build.
-    private static let command: String =
-        "scripts/simulate.sh" + (CommandLine.arguments[0].contains("/release/") ? " --optimized" : "")
+    private static let command: String = ProcessInfo.processInfo.environment["SIMULATOR_COMMAND"] ?? "simulator"
 
     @Argument(help: "The scenarios. Default: all.")
     var scenarios: [Scenario] = []
