@@ -13,7 +13,6 @@ final class LockSite: @unchecked Sendable {
     /// The lock nodes that new clients are given.
     private(set) var hosts: [String]
     private let syncsEveryWrite: Bool
-    private var replaced: [Server] = []
 
     init(_ main: Machine, _ workload: Workload, nodes: Int, syncsEveryWrite: Bool) async throws {
         self.main = main
@@ -43,7 +42,6 @@ final class LockSite: @unchecked Sendable {
                 for connection in machine.connections where connection.host == host { connection.reset() }
             }
         }
-        if let server = world.hosts[host] { replaced.append(server) }
         Server(at: host, syncsEveryWrite: syncsEveryWrite)
         world.reach("superseded")
     }
@@ -51,8 +49,7 @@ final class LockSite: @unchecked Sendable {
     /// The guide's first step after the loss of a majority. A replaced server that is empty cannot tell its clients to
     /// leave it.
     func stopReplacedServers() {
-        for server in replaced { server.stop() }
-        replaced = []
+        for server in world.servers where !world.hosts.values.contains(where: { $0 === server }) { server.stop() }
     }
 
     /// Moves the locks to the present nodes and two more. As the guide says, it repeats a move that has failed, and
