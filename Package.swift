@@ -710,7 +710,7 @@ add(
                 "HoldfastAgentFiles", "HoldfastAgents", "HoldfastChaos", "HoldfastCluster", "HoldfastDocuments",
                 "HoldfastHTTP", "HoldfastHistory", "HoldfastHummingbird", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastMain", "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime",
-                "HoldfastSQLite", "HoldfastWorkflows", "RedisFixture", "TestWorld",
+                "HoldfastSQLite", "HoldfastWorkflows", "Patience", "RedisFixture", "TestWorld",
             ]),
         tests("InsuranceClaimTests", ["HoldfastCluster", "HoldfastProcess", "InsuranceClaim"]),
     ])

@@ -7,6 +7,7 @@ import Testing
 enum Archive: String {
     case stored = "stored.tar.gz"
     case agents = "agents.tar.gz"
+    case members = "members.tar.gz"
 
     /// The releases that have this archive.
     var releases: [String] { Baseline.releases(with: rawValue) }

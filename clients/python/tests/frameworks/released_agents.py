@@ -1,6 +1,7 @@
 """Stored runs of each framework: for workers, with declared tools, and with budgets. Keep their code as it is."""
 
 import os
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
@@ -8,6 +9,7 @@ import agents
 import pydantic_ai
 from langchain.agents import create_agent
 from langchain_openai import ChatOpenAI
+from pydantic_ai.capabilities import Hooks
 from pydantic_ai.models.openai import OpenAIChatModel
 from released_runs import approve, effect, effects_of
 from released_support import asked, reaches, result, scripted, status, until_asked, worker
@@ -70,9 +72,9 @@ class LangGraph:
 
 
 class PydanticAI:
-    def __init__(self, name, functions=(reserve, refund, mail)):
-        options = {"name": name, "tools": functions, "capabilities": [durable_pydantic_ai.HoldfastDurability(TABLE)]}
-        self.served = pydantic_ai.Agent(OpenAIChatModel("scripted"), **options)
+    def __init__(self, name, functions=(reserve, refund, mail), capabilities=()):
+        own = [*capabilities, durable_pydantic_ai.HoldfastDurability(TABLE)]
+        self.served = pydantic_ai.Agent(OpenAIChatModel("scripted"), name=name, tools=functions, capabilities=own)
         self.start = partial(durable_pydantic_ai.start_sync, self.served, on_busy="queue")
 
     def run(self, prompt, **options):
@@ -161,6 +163,38 @@ class Budgeted:
             assert result(id)["output"] == answer(200)
 
 
+def guarded_openai_agents(id, objects):
+    verdict = agents.ToolGuardrailFunctionOutput
+    guardrail = agents.ToolInputGuardrail(lambda _: verdict.reject_content("No.") if objects else verdict.allow())
+    agent = OpenAIAgents(id)
+    agent.agent.tools[0].tool_input_guardrails = [guardrail]
+    return agent
+
+
+def guarded_pydantic_ai(id, objects):
+    async def guard(_, *, call, tool_def, args, handler):
+        return "No." if objects and call.tool_name == "reserve" else await handler(args)
+
+    return PydanticAI(id, capabilities=[Hooks(tool_execute=guard)])
+
+
+@dataclass
+class Guarded:
+    """A guard has answered in the place of the first call. It would let that pass now, but its old answer counts."""
+
+    build: Callable
+    effects = ["mail", "refund"]
+
+    def store(self, id):
+        with scripted(think):
+            until_asked("refund", lambda: self.build(id, objects=True).run("Refund 200", id=id))
+
+    def finish(self, id):
+        approve(id)
+        with scripted(think):
+            assert self.build(id, objects=False).run("Refund 200", id=id) == answer(200).replace("reserve 200", "No.")
+
+
 def consulting(name):
     agent = PydanticAI(f"{name}-agent").served
 
@@ -202,4 +236,6 @@ CASES = {
     "budgeted-pydantic-ai": Budgeted(PydanticAI),
     "budgeted-openai-agents": Budgeted(OpenAIAgents),
     "budgeted-workflow": BudgetedWorkflow(),
+    "guarded-pydantic-ai": Guarded(guarded_pydantic_ai),
+    "guarded-openai-agents": Guarded(guarded_openai_agents),
 }

@@ -5,6 +5,7 @@ from contextlib import contextmanager
 import pytest
 import released_agents
 import released_calls
+import released_children
 import released_controls
 import released_parked
 import released_runs
@@ -24,6 +25,7 @@ CASES = dict(
     **released_calls.CASES,
     **released_agents.CASES,
     **released_waits.CASES,
+    **released_children.CASES,
     **released_controls.CASES,
 )
 ONE_SERVER = "python-one-server.tar.gz"
