@@ -197,6 +197,23 @@ import Testing
         #expect(RateEvidence(for: 10, in: [sample(40, at: 20, slow: 8, .raising), sample(149)]).finding == .holds)
     }
 
+    /// The work takes twice its usual time, either throughout or only while a backlog grows at the end of the stage.
+    @Test(arguments: [(0, 0.0, CapacityStage.Verdict.slow), (120, 0.01, .backlog)])
+    func anOverloadDoesNotCountAgainstALowerRate(first: Int, growth: Double, verdict: CapacityStage.Verdict) {
+        let operations = (0..<200).map { number in
+            let due = Double(number) / 20
+            let began = due + Double(max(0, number - first)) * growth
+            return TimedOperation(
+                due: instant(due), submitted: instant(due),
+                outcome: .done(began: instant(began), ended: instant(began + (number < first ? 0.1 : 0.2))))
+        }
+        let overload = CapacityStage(
+            rate: 20, phase: .confirming, operations, use: use(machine: 1), kind: .runs, limit: .seconds(0.15),
+            usual: .seconds(0.1))
+        #expect(overload.verdict == verdict && !overload.isWorkSlow)
+        #expect(RateEvidence(for: 10, in: [overload, sample(149)]).finding == .holds)
+    }
+
     @Test func workThatIsSlowAtHalfTheRateEndsTheSearch() {
         var search = CapacitySearch(from: 8, ceiling: 8)
         search.record(held: true)

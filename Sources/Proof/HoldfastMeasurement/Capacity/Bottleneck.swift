@@ -95,7 +95,7 @@ package struct Bottleneck: Sendable, Encodable {
         if stage.hasFollowUpBacklog {
             return found(.followUps, "they went on long after the last \(traits.kind.rawValue)")
         }
-        if stage.verdict == .slow, stage.isWorkSlow, work <= idle.working * 1.5, use.throttled < throttling {
+        if stage.verdict == .slow, stage.isWorkSlow, use.throttled < throttling {
             let longest = stage.working.percentile(100) ?? .zero
             return found(.slowWork, "most took \(work.shown), but some up to \(longest.shown), without their wait")
         }

@@ -29,7 +29,8 @@ package struct CapacityStage: Sendable {
     package private(set) var retried: Int = 0
     /// The operations that have failed or were late.
     package private(set) var misses: Int = 0
-    /// Whether most of these have taken longer than the limit even without their wait.
+    /// Whether most of these have taken longer than the limit even without their wait. That does not count in an
+    /// overload, which slows down all work, and which a lower rate mends.
     package private(set) var isWorkSlow: Bool = false
     package private(set) var firstError: String?
     package private(set) var verdict: Verdict = .held
@@ -90,10 +91,11 @@ package struct CapacityStage: Sendable {
         }
         outage = outages.longest
         misses = late + errors
-        isWorkSlow = slow * 2 > misses
         let noise = max(followUps.alone, .milliseconds(20), .seconds(Self.tolerance * Double(due) / rate))
         hasFollowUpBacklog = followUps.now > followUps.alone + noise
         let grows = hasFollowUpBacklog || Self.backlogGrows(works, usual: usual)
+        let isOverloaded = grows || (working.percentile(50) ?? .zero) > (usual - followUps.alone) * 1.5
+        isWorkSlow = !isOverloaded && slow * 2 > misses
         verdict = errors * 100 > due ? .errors : grows ? .backlog : hasTooManyMisses ? .slow : .held
         measureWork(works, usual: usual - followUps.now)
     }
