@@ -230,6 +230,19 @@ import Testing
         #expect(piled.verdict == .backlog && bottleneck([piled]) == .followUps)
     }
 
+    @Test func operationsThatNeverBeganAreABacklogAndNoErrors() {
+        let operations = (0..<200).map { number in
+            let due = instant(Double(number) / 100)
+            return TimedOperation(
+                due: due, submitted: due, outcome: number < 190 ? .done(began: due, ended: due) : .omitted)
+        }
+        let overload = CapacityStage(
+            rate: 100, phase: .raising, operations, use: use(machine: 1), kind: .locks, limit: .seconds(5), usual: .zero
+        )
+        #expect(overload.verdict == .backlog && overload.errors == 0 && overload.misses == 10)
+        #expect(bottleneck([overload]) == .machine)
+    }
+
     @Test func errorsDeathsAndQuotasAreNamedBeforeTheMachine() {
         var busy = use(machine: 1)
         #expect(bottleneck([stage(70, failing: 9, use: busy)]) == .errors)

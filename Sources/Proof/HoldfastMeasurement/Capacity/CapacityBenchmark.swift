@@ -145,6 +145,7 @@ package struct CapacityBenchmark: Sendable {
                 time.followUps = runner.followUps
                 times.append(time)
             case .failed(let reason): throw CapacityError(description: "the work fails without any load: \(reason)")
+            case .omitted: throw CapacityError(description: "this machine is too busy to begin any work")
             case nil: preconditionFailure("a stage returns when all its operations have ended")
             }
         }

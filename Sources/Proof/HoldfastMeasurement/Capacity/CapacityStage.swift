@@ -27,7 +27,7 @@ package struct CapacityStage: Sendable {
     package private(set) var errors: Int = 0
     /// The operations that have succeeded only at a later attempt.
     package private(set) var retried: Int = 0
-    /// The operations that have failed or were late.
+    /// The operations that have failed, were late or never began.
     package private(set) var misses: Int = 0
     /// Whether most of these have taken longer than the limit even without their wait. That does not count in an
     /// overload, which slows down all work, and which a lower rate mends.
@@ -70,6 +70,7 @@ package struct CapacityStage: Sendable {
         var outages = OutageLog()
         var late = 0
         var slow = 0
+        var omitted = 0
         for operation in operations {
             switch operation.outcome {
             case .done(let began, let ended, let wasRetried):
@@ -86,14 +87,17 @@ package struct CapacityStage: Sendable {
                 errors += 1
                 firstError = firstError ?? reason
                 outages.record(from: operation.due, to: operation.submitted, succeeded: false)
+            case .omitted:
+                omitted += 1
+                outages.record(from: operation.due, to: operation.submitted, succeeded: false)
             case nil: preconditionFailure("a stage is judged when all its operations have ended")
             }
         }
         outage = outages.longest
-        misses = late + errors
+        misses = late + errors + omitted
         let noise = max(followUps.alone, .milliseconds(20), .seconds(Self.tolerance * Double(due) / rate))
         hasFollowUpBacklog = followUps.now > followUps.alone + noise
-        let grows = hasFollowUpBacklog || Self.backlogGrows(works, usual: usual)
+        let grows = hasFollowUpBacklog || omitted * 100 > due || Self.backlogGrows(works, usual: usual)
         let isOverloaded = grows || (working.percentile(50) ?? .zero) > (usual - followUps.alone) * 1.5
         isWorkSlow = !isOverloaded && slow * 2 > misses
         verdict = errors * 100 > due ? .errors : grows ? .backlog : hasTooManyMisses ? .slow : .held

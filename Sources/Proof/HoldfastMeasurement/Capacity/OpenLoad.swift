@@ -31,6 +31,8 @@ package enum OperationOutcome: Sendable {
     /// After a retry, they are those of the last attempt.
     case done(began: Instant, ended: Instant, wasRetried: Bool = false)
     case failed(reason: String)
+    /// It never began, because all callers were busy. That shows an overload, and no error of the work.
+    case omitted
 }
 
 /// What a search must know about its load.

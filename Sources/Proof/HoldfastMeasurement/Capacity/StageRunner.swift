@@ -81,7 +81,7 @@ struct StageRunner {
         return hasSeenOthers ? runtime.now : nil
     }
 
-    /// A load that has fallen behind by its whole span begins no further operations, and these count as failed.
+    /// A load that has fallen behind by its whole span omits the operations that remain.
     private func offer(_ pacing: Pacing, for span: Duration, _ log: Log) async throws {
         let (load, runtime, first) = (load, runtime, offered)
         try await withThrowingDiscardingTaskGroup { group in
@@ -92,7 +92,7 @@ struct StageRunner {
                 let now = runtime.now
                 log.append(TimedOperation(due: due, submitted: now, outcome: nil))
                 guard due.duration(to: now) < span else {
-                    log.finish(index, caller, .failed(reason: "it never began, because all callers were busy"), at: now)
+                    log.finish(index, caller, .omitted, at: now)
                     continue
                 }
                 group.addTask {
