@@ -45,7 +45,9 @@ public final class CeleryClient: Sendable {
         var url = url
         let files = try TLSFiles(takenFrom: &url)
         do {
-            let configuration = try RedisConfiguration(url: url)
+            var configuration = try RedisConfiguration(url: url)
+            // Celery's servers are not the store, so they get no commit barrier unless their URL asks for one.
+            configuration.replicas = configuration.replicas ?? 0
             let transport = configuration.secure ? try NIOTransport(files.redis) : NIOTransport()
             return RedisClient(configuration, scripts: [RedisBroker.send], transport: transport, runtime: runtime)
         } catch {

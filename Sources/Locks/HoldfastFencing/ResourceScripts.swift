@@ -8,7 +8,7 @@ enum ResourceScripts {
     /// ARGV: token.
     /// Returns: {1, value or nil}; {0, fence} the token is stale.
     /// Atomic: no write with a lower token can land between the raising and the reading.
-    static let raise = RedisScript(name: "resource.raise", raising)
+    static let raise = RedisScript(name: "resource.raise", raising).durable
 
     private static let raising: String = """
         local fence = tonumber(redis.call('HGET', KEYS[1], 'fence') or 0)
@@ -29,7 +29,8 @@ enum ResourceScripts {
         """
         if redis.call('EXISTS', KEYS[2]) == 1 then return {2, redis.call('HGET', KEYS[2], 'result')} end
 
-        """ + raising)
+        """ + raising
+    ).durable
 
     /// Reads unless the fence is above the token.
     ///
@@ -70,5 +71,6 @@ enum ResourceScripts {
         if ARGV[4] then redis.call('HSET', KEYS[2], 'result', ARGV[4]) end
         redis.call('EXPIRE', KEYS[2], ARGV[3])
         return {1, token, sequence}
-        """)
+        """
+    ).durable
 }

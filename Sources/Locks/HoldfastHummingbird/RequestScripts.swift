@@ -32,7 +32,8 @@ enum RequestScripts {
         redis.call('PEXPIRE', KEYS[1], ARGV[6])
         redis.call('SET', KEYS[2], ARGV[3], 'PX', ARGV[5])
         return {1, attempt}
-        """)
+        """
+    ).durable
 
     /// Makes a lease longer.
     ///
@@ -91,5 +92,6 @@ enum RequestScripts {
         if tonumber(ARGV[1]) > fence then redis.call('SET', KEYS[2], ARGV[1]) end
         if redis.call('EXISTS', KEYS[1]) == 1 then return {4, redis.call('PTTL', KEYS[1])} end
         return {1, 1}
-        """)
+        """
+    ).durable
 }

@@ -3,7 +3,7 @@ import Synchronization
 
 /// A client of one Redis server. Any number of tasks share its single pipelined connection, which reconnects
 /// automatically. With ``RedisConfiguration/sentinels`` or a ``RedisConfiguration/partition`` the server is whichever
-/// is the primary, and with ``RedisConfiguration/replicas`` replies wait until replicas have what they say.
+/// is the primary. If it has ``RedisConfiguration/replicas``, replies wait until replicas have what they say.
 ///
 /// Commands of concurrent tasks are sent in batches, and replies arrive in order. Cancelling a task ends only its wait:
 /// the server may still execute the command, and the connection stays open.
@@ -14,7 +14,6 @@ public final class RedisClient: Sendable {
     let leases: LeasePool
     /// Whether the server is known to let this client use transactions.
     let mayTransact = Atomic<Bool>(false)
-    let evictionGuard: Mutex<EvictionGuard> = Mutex(EvictionGuard())
     let routing: Mutex<Routing> = Mutex(Routing())
     package let storage: ClientStorage = .init()
 
@@ -132,6 +131,12 @@ public final class RedisClient: Sendable {
 
     private func attempt(_ commands: [RedisCommand]) async throws(RedisError) -> [Result<RedisReply, RedisError>] {
         let connection = try await connectionThroughFailover()
+        if commands.contains(where: \.needsDurability) { try await checkDurability(on: connection) }
+        return await send(commands, on: connection)
+    }
+
+    func send(_ commands: [RedisCommand], on connection: Link.ReadyConnection) async -> [Result<RedisReply, RedisError>]
+    {
         var promises: [Promise<RedisReply>] = []
         promises.reserveCapacity(commands.count)
         var stop: RedisError?
@@ -178,7 +183,8 @@ public final class RedisClient: Sendable {
         try await call(script) { bySource throws(RedisError) in
             let command: RedisCommand = RedisCommand(
                 encoded: script.encodeCall(
-                    keys: configuration.declaring(keys), arguments: arguments, bySource: bySource))
+                    keys: configuration.declaring(keys), arguments: arguments, bySource: bySource),
+                needsDurability: script.needsDurability)
             return try await send(idempotent ? command.idempotent : command)
         }
     }
@@ -296,6 +302,7 @@ public final class RedisClient: Sendable {
 
     func attempt(_ command: RedisCommand) async throws(RedisError) -> RedisReply {
         let connection = try await link.connection(patience: configuration.connectTimeout)
+        if command.needsDurability { try await checkDurability(on: connection) }
         let promise = Promise<RedisReply>()
         try await append(
             command.encoded, to: connection.pipeline, .promise(promise), isSplitTolerant: command.isSplitTolerant)

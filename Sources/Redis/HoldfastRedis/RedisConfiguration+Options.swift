@@ -49,6 +49,9 @@ extension RedisConfiguration {
                 return "version_days=\(value) is no whole number from 1 to 3650"
             }
             versionDays = days
+        case "crash", "power_failure":
+            guard value == "accept" else { return "\(name) can only be accept" }
+            if name == "crash" { acceptsCrash = true } else { acceptsPowerFailure = true }
         case "eviction" where value == "accept": acceptsEviction = true
         case "eviction", "failover":
             guard value == "never" else {

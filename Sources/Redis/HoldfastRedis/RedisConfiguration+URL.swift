@@ -17,9 +17,11 @@ extension RedisConfiguration {
     /// ``failoverTimeout``.
     ///
     /// All forms accept the query items `db` and `client_name`. For lock nodes they also accept `eviction=never` and
-    /// `failover=never`: see ``neverEvicts`` and ``neverFailsOver``. For a store, `eviction=accept` sets
-    /// ``acceptsEviction``. `version_days` sets ``versionDays``. Options of redis-py's URLs are accepted if they have a
-    /// meaning here: see `take(option:_:)`.
+    /// `failover=never`: see ``neverEvicts`` and ``neverFailsOver``. `version_days` sets ``versionDays``. Options of
+    /// redis-py's URLs are accepted if they have a meaning here: see `take(option:_:)`.
+    ///
+    /// A store that could lose acknowledged writes gets no new work, unless its URL accepts that risk with
+    /// `crash=accept`, `power_failure=accept` or `eviction=accept`.
     ///
     /// - Throws: ``RedisError`` with `invalidConfiguration`. The message names the wrong part and never contains the
     ///   password.
@@ -39,9 +41,11 @@ extension RedisConfiguration {
         }
         guard let parts else {
             try self.init(url, seeds: nil, refuse)
+            maskedURL = MaskedURL(url)
             return
         }
         try self.init(parts.urls[0], seeds: parts, refuse)
+        maskedURL = MaskedURL(url)
         guard sentinels?.name != "" else { throw refuse("the name of the primary is missing") }
         var addresses: [RedisAddress] = []
         for url in parts.urls { addresses.append(try Self(url, seeds: parts, refuse).address) }

@@ -15,6 +15,8 @@ public struct RedisConfiguration: Sendable, Hashable {
     public var passwordSource: RedisPasswordSource?
     /// The ``seedName`` of the configuration from which ``direct(to:)`` made this one.
     var inheritedSeedName: String?
+    /// Empty unless the configuration was made from a URL.
+    var maskedURL: MaskedURL = MaskedURL("")
     /// The database to select after connecting.
     public var database = 0
     /// The client's name in `CLIENT LIST`: printable ASCII without spaces.
@@ -25,7 +27,9 @@ public struct RedisConfiguration: Sendable, Hashable {
     ///
     /// The client waits for more replicas if that many could all be ones that ``sentinels`` or the cluster would pass
     /// over in a failover.
-    public var replicas: Int = 0
+    ///
+    /// Nil means 1 if the server has Sentinels or replicas, even while they are away, and otherwise 0.
+    public var replicas: Int?
     /// How long the replicas may take to confirm.
     public var replicaTimeout: Duration = .seconds(2)
     /// How long a command keeps trying after its first failure while another server may be taking over. A command that
@@ -36,8 +40,12 @@ public struct RedisConfiguration: Sendable, Hashable {
     /// The operator guarantees that the server never evicts a key. This is for lock nodes that do not report their
     /// `maxmemory-policy`. If a server reports a policy, the report counts.
     public var neverEvicts = false
-    /// The operator accepts that the store evicts keys. It then gets no warning, and takes new work while it evicts.
+    /// The operator accepts that the store may evict keys. Otherwise such a store gets no new work.
     public var acceptsEviction: Bool = false
+    /// The operator accepts that a crash of the store, and so also a power failure, may lose acknowledged writes.
+    package var acceptsCrash: Bool = false
+    /// The operator accepts that the store answers a write before it has synced its append-only file.
+    package var acceptsPowerFailure: Bool = false
     /// For a store: the `postgresql://` URL of its archive, to which workers move ended runs and resting threads. All
     /// processes of the store need the same one.
     public var archiveURL: String?

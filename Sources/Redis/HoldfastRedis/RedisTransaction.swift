@@ -6,12 +6,14 @@ import Synchronization
 public struct RedisTransaction: Sendable {
     private(set) var encoded = RESPEncoder.encode("MULTI", [])
     public private(set) var count = 0
+    private(set) var needsDurability: Bool = false
 
     /// - Parameter bytes: The approximate size of the encoded commands, if known.
     public init(bytes: Int = 0) { encoded.reserveCapacity(bytes) }
 
     public mutating func append(_ command: RedisCommand) {
         encoded += command.encoded
+        if command.needsDurability { needsDurability = true }
         count += 1
     }
 
@@ -54,6 +56,7 @@ extension RedisClient {
 
     private func exchange(_ transaction: RedisTransaction) async throws(RedisError) -> [RedisReply] {
         let connection = try await link.connection(patience: configuration.connectTimeout)
+        if transaction.needsDurability { try await checkDurability(on: connection) }
         let sink = TransactionSink(commands: transaction.count, server: server)
         try await append(
             transaction.encoded, suffix: Self.exec, to: connection.pipeline, .sink(sink, tag: 0), replies: sink.due)

@@ -9,8 +9,6 @@ public struct ServerInfo: Sendable, Hashable {
     public var uptime: Duration
     /// `standalone`, `cluster` or `sentinel`.
     public var mode: String
-    /// Nil if the server does not tell.
-    var memory: ServerMemory?
 
     /// Parses the reply to `INFO server`; nil if it contains no run id.
     public init?(info text: String) {
@@ -26,17 +24,14 @@ public struct ServerInfo: Sendable, Hashable {
         uptime = .seconds(fields["uptime_in_seconds"].flatMap { Int64($0) } ?? 0)
         // Valkey 8 and later call it `server_mode`.
         mode = fields["redis_mode"] ?? fields["server_mode"] ?? "standalone"
-        memory = fields["maxmemory_policy"] == nil ? nil : ServerMemory(fields: fields)
     }
 
     /// Reads the reply to `HELLO 2`, which has no run id.
     init(hello reply: RedisReply) {
         self.init()
-        let parts: [String?] = (reply.array ?? []).map(\.text)
-        for index in stride(from: 1, to: parts.count, by: 2) {
-            if parts[index - 1] == "version" { version = parts[index] ?? version }
-            if parts[index - 1] == "mode" { mode = parts[index] ?? mode }
-        }
+        let fields = reply.fields
+        version = fields["version"] ?? version
+        mode = fields["mode"] ?? mode
     }
 
     /// A server that forbids INFO.
@@ -57,7 +52,7 @@ public struct ServerInfo: Sendable, Hashable {
     /// The fields of a reply to `INFO`, for any section, by their names.
     public static func fields(of text: String) -> [String: String] {
         var fields: [String: String] = [:]
-        // A store that may evict is asked before each enqueue, and splitting by characters is slow.
+        // Splitting by characters is slow.
         let lines = Array(text.utf8).split { $0 == UInt8(ascii: "\r") || $0 == UInt8(ascii: "\n") }
         for line in lines where line.first != UInt8(ascii: "#") {
             guard let colon = line.firstIndex(of: UInt8(ascii: ":")) else { continue }

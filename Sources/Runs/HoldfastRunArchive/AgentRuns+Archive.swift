@@ -46,7 +46,7 @@ extension AgentRuns {
                 let relief: Duration = min(start.duration(to: runtime.now) * 20, Self.pruneInterval)
                 pause = moved == ArchiveCounts() ? max(interval, relief) : interval
             } catch {
-                let server: ServerWaits.Server = error.redis?.source == .server ? .store : .archive
+                let server: ServerWaits.Server = [.server, .settings].contains(error.redis?.source) ? .store : .archive
                 if !Task.isCancelled { ServerWaits.note(server, "\(error)", runtime) }
                 pause = Self.longestArchivePause
             }

@@ -143,5 +143,6 @@ extension AgentRuns {
             write(id, $arg.kind, $arg.data)
             wake(id, '')
             return 'ok'
-            """)
+            """
+    ).durable
 }

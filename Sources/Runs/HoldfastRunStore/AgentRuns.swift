@@ -166,8 +166,6 @@ public struct AgentRuns: Sendable {
         _ request: RunRequest, in store: RunStore, id: String, _ policy: ThreadPolicy, by: String, as execution: String,
         webhook: String?, reservation: String, isDrawn: Bool, mayRetry: Bool
     ) async throws(RunError) -> Begun? {
-        // A run that has begun needs its children to end.
-        do { if request.parent == nil { try await store.client.checkEviction() } } catch { throw .store(error) }
         var request: RunRequest = request
         if request.startedBy == nil, !by.isEmpty { request.startedBy = by }
         request.startedIn = request.startedIn ?? StartingCall.current

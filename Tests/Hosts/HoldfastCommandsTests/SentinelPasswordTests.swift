@@ -19,7 +19,8 @@ import Testing
             try await RedisServer.with(sentinel: settings) { sentinel in
                 let file = sentinel.directory + "/password"
                 let configuration = try store(
-                    "redis+sentinel://127.0.0.1:\(sentinel.port)/main", ["HOLDFAST_SENTINEL_PASSWORD_FILE": file])
+                    "redis+sentinel://127.0.0.1:\(sentinel.port)/main?replicas=0",
+                    ["HOLDFAST_SENTINEL_PASSWORD_FILE": file])
                 var direct = sentinel.configuration
                 direct.password = "old"
                 let administrator = RedisClient(direct)

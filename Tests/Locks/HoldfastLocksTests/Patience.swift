@@ -26,6 +26,7 @@ extension LockClusterConfiguration {
     init(patient urls: [String]) throws {
         self.init(nodes: [])
         nodes = try urls.map { try RedisConfiguration(patient: $0) }
+        for node in nodes.indices { nodes[node].replicas = 0 }
         nodeTimeout = .ample
         ticketLifetime = .seconds(40)
     }

@@ -20,7 +20,8 @@ import Testing
             try await RedisServer.with(tls: true, tls, sentinel: settings) { sentinel in
                 let url = "rediss+sentinel://:data@localhost:\(sentinel.port)/main"
                 let client = RedisClient(
-                    try RedisConfiguration(url: url + "?sentinel_password=watch").patient, transport: transport)
+                    try RedisConfiguration(url: url + "?sentinel_password=watch&replicas=0").patient,
+                    transport: transport)
                 #expect(try await client.send(RedisCommand("INCR", "n")).integer == 1)
                 await client.close()
 

@@ -8,7 +8,6 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) struct BarrierTests {
     private func behindBarrier(_ server: RedisServer, timeout: Duration = .seconds(30)) -> RedisConfiguration {
         var configuration = server.configuration
-        configuration.replicas = 1
         configuration.replicaTimeout = timeout
         return configuration
     }
@@ -82,6 +81,43 @@ import Testing
         }
     }
 
+    @Test func aNewClientWaitsForReplicasThatAreAway() async throws {
+        try await RedisServer.withReplica { primary, replica in
+            await replica.kill()
+            var configuration = behindBarrier(primary, timeout: .milliseconds(100))
+            try await withClient(configuration.direct(to: primary.address)) {
+                _ = try await $0.send(RedisCommand("CLIENT", "KILL", "TYPE", "replica"))
+            }
+            try await withClient(configuration) { client in
+                await expectUnconfirmed { try await client.send(RedisCommand("SET", "a", 1)) }
+            }
+            configuration.replicas = 0
+            #expect(try await withClient(configuration) { try await $0.send(RedisCommand("SET", "a", 2)) }.text == "OK")
+        }
+    }
+
+    @Test(arguments: [
+        ("redis://s", false, 0), ("redis+sentinel://s/main", false, 1),
+        ("redis+sentinel://s/main?replicas=0", false, 0),
+        ("redis+cluster://s", false, 0), ("redis+cluster://s", true, 1), ("redis+cluster://s?replicas=2", true, 2),
+    ])
+    func theTopologyDecidesWhileNoReplicaIsConnected(_ url: String, _ isReplicated: Bool, _ replicas: Int) throws {
+        let diagnosis = try StoreDiagnosis.judging([:], url: url, PromotionOrder(hasReplicas: isReplicated))
+        #expect(diagnosis.requiredReplicas == replicas)
+    }
+
+    @Test(arguments: [
+        ("b 10.0.0.2:1@2 slave,fail a 0 0 1 disconnected", true),
+        ("b 10.0.0.2:1@2 master,fail - 0 0 1 disconnected", true), ("b 10.0.0.2:1@2 master - 0 0 1 connected", false),
+    ])
+    func aShardCountsItsReplicasAndFormerPrimaries(_ other: String, _ hasReplicas: Bool) {
+        let address = RedisAddress.tcp(host: "10.0.0.1", port: 1)
+        var owner = PartitionOwner(RedisPartition(nodes: [address]))
+        let lines = "a 10.0.0.1:1@2 myself,master - 0 0 2 connected 0-16383\n" + other
+        owner.record(.success(ClusterNode.list(lines, asked: address)))
+        #expect(owner.promotion.hasReplicas == hasReplicas)
+    }
+
     @Test func aFullServerStillConfirmsDeletions() async throws {
         try await RedisServer.withReplica { primary, _ in
             try await withClient(behindBarrier(primary)) { client in
@@ -99,6 +135,7 @@ import Testing
     @Test func aUserWithoutTheBarriersKeyIsRefusedBeforeAnyWrite() async throws {
         try await RedisServer.with(["--user", "jobs", "on", ">secret", "~rq:*", "+@all"]) { server in
             var configuration = behindBarrier(server)
+            configuration.replicas = 1
             (configuration.username, configuration.password) = ("jobs", "secret")
             let events = Events()
             let failure = try await withClient(configuration, events: events) { _ in await events.failure() }
@@ -109,25 +146,36 @@ import Testing
     @Test func theDiagnosisSaysWhatEachSetUpPromises() async throws {
         try await RedisServer.withReplica { primary, replica in
             #expect(await StoreDiagnosis.examine(behindBarrier(primary)).promise == .replicated)
-            let plain = await StoreDiagnosis.examine(primary.configuration)
-            #expect(plain.promise == .asynchronous && plain.problems.contains { $0.remedy.contains("?replicas=1") })
+            var unconfirmed = primary.configuration
+            unconfirmed.replicas = 0
+            let plain = await StoreDiagnosis.examine(unconfirmed)
+            #expect(plain.promise == .asynchronous && plain.problems == [])
             #expect(plain.replicas.map(\.server) == ["127.0.0.1:\(replica.port)"])
             #expect(await StoreDiagnosis.examine(replica.configuration).problems.map(\.isError) == [true])
         }
     }
 
     @Test(arguments: [
-        (["appendfsync": "always"], StoreDiagnosis.Promise.synced, ""), ([:], .persisted, ""),
+        ([:], StoreDiagnosis.Promise.synced, ""), (["appendfsync": "everysec"], .persisted, "a power failure loses"),
         (["aof_enabled": "0"], .volatile, "no append-only file"),
-        (["aof_last_write_status": "err"], .persisted, "cannot write"),
-        (["maxmemory": "100", "used_memory": "95"], .persisted, "95 % full"),
-        (["maxmemory": "100", "maxmemory_policy": "allkeys-lru"], .persisted, "deletes keys"),
-        (["connected_slaves": "1", "slave0": "ip=a,port=1,state=online,offset=0,lag=9"], .asynchronous, "for 9 s"),
+        (["aof_last_write_status": "err"], .synced, "cannot write"),
+        (["maxmemory": "100", "used_memory": "95"], .synced, "95 % full"),
+        (["maxmemory": "100", "maxmemory_policy": "allkeys-lru"], .synced, "deletes keys"),
+        (
+            ["connected_slaves": "1", "slave0": "ip=a,port=1,state=online,offset=0,lag=0"], .replicated,
+            "one more server"
+        ),
+        // This is a backup with `redis-cli --rdb`.
+        (["connected_slaves": "1", "slave0": "ip=a,port=0,state=wait_bgsave,offset=0,lag=0"], .synced, ""),
     ])
-    func settingsAreJudged(_ settings: [String: String], _ promise: StoreDiagnosis.Promise, _ problem: String) {
-        var diagnosis = StoreDiagnosis(server: "s", requiredReplicas: 0)
-        diagnosis.judge(settings.merging(["redis_version": "7.0.0", "appendfsync": "everysec"]) { own, _ in own })
+    func settingsAreJudged(_ settings: [String: String], _ promise: StoreDiagnosis.Promise, _ problem: String) throws {
+        let diagnosis = try StoreDiagnosis.judging(settings)
         #expect(diagnosis.promise == promise)
         #expect(diagnosis.problems.map { $0.what.contains(problem) } == (problem.isEmpty ? [] : [true]))
+    }
+
+    @Test func aLateReplicaIsNamed() throws {
+        let late = ["connected_slaves": "1", "slave0": "ip=a,port=1,state=online,offset=0,lag=9"]
+        #expect(try StoreDiagnosis.judging(late).problems.contains { $0.what.contains("for 9 s") })
     }
 }

@@ -47,6 +47,8 @@ final class ImpostorServer: Sendable {
 
     var configuration: RedisConfiguration {
         var configuration = RedisConfiguration(address: .tcp(host: "127.0.0.1", port: port)).patient
+        // Without this the handshake would also ask for the settings of a store.
+        configuration.replicas = 0
         configuration.firstBackoff = .milliseconds(1)
         configuration.maximumBackoff = .milliseconds(10)
         return configuration

@@ -52,13 +52,12 @@ import Testing
         ([100, 100], true, ""), ([10, 100], true, "waits for 2 replicas"), ([0, 0], true, "no failover"),
         ([100], false, "do not list all"),
     ])
-    func theDoctorJudgesPriorities(_ priorities: [Int], _ isComplete: Bool, _ problem: String) {
+    func theDoctorJudgesPriorities(_ priorities: [Int], _ isComplete: Bool, _ problem: String) throws {
         var promotion = order(priorities)
         promotion.isComplete = isComplete
-        var diagnosis = StoreDiagnosis(server: "s", requiredReplicas: 1)
         let replica = "ip=a,port=1,state=online,offset=0,lag=0"
-        diagnosis.judge(
-            ["redis_version": "7.0.0", "connected_slaves": "2", "slave0": replica, "slave1": replica], promotion)
+        let diagnosis = try StoreDiagnosis.judging(
+            ["connected_slaves": "2", "slave0": replica, "slave1": replica], promotion)
         #expect(diagnosis.problems.map { $0.what.contains(problem) } == (problem.isEmpty ? [] : [true]))
         #expect(diagnosis.promise == (isComplete ? .replicated : .unknown))
     }
@@ -75,7 +74,7 @@ import Testing
                 ]
                 try await RedisServer.with(sentinel: monitor) { sentinel in
                     let store = try RedisConfiguration(
-                        url: "redis+sentinel://\(sentinel.address)/main?replicas=1&replica_timeout=0.3"
+                        url: "redis+sentinel://\(sentinel.address)/main?replica_timeout=0.3"
                     ).patient
                     try await eventually {
                         await StoreDiagnosis.examine(store).problems.contains {
@@ -83,7 +82,7 @@ import Testing
                         }
                     }
                     try await withClient(store) { client in
-                        try await eventually { client.link.watch?.passedOverReplicas(for: store) == 1 }
+                        try await eventually { client.link.watch?.promotion(for: store).passedOver.count == 1 }
                         try await client.send(RedisCommand("PING").idempotent)
                         await candidate.signal(.stop)
                         let error = await #expect(throws: RedisError.self) {

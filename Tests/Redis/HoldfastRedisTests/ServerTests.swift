@@ -203,10 +203,11 @@ import Testing
         try await RedisServer.with { server in
             try await withClient(server.configuration) { client async throws in
                 try await client.ready()
+                let ofHandshake = client.link.pipelineWritten
                 await server.signal(.stop)
                 let plain = Task { try await client.send(RedisCommand("INCR", "plain")) }
                 let repeated = Task { try await client.send(RedisCommand("INCR", "repeated").idempotent) }
-                while client.link.pipelineWritten < 3 { await Task.yield() }
+                while client.link.pipelineWritten < ofHandshake + 2 { await Task.yield() }
                 try await server.restart()
                 let result = await plain.result
                 let error = #expect(throws: RedisError.self) { try result.get() }

@@ -44,6 +44,25 @@ func withClient<Value: Sendable>(
     return try outcome.get()
 }
 
+extension StoreDiagnosis {
+    /// Judges a primary that keeps every write, but for these fields of INFO and CONFIG.
+    static func judging(
+        _ fields: [String: String], url: String = "redis://s", _ promotion: PromotionOrder = PromotionOrder()
+    ) throws -> StoreDiagnosis {
+        let sound = [
+            "redis_version": "7.0.0", "role": "master", "aof_enabled": "1", "appendfsync": "always",
+            "no-appendfsync-on-rewrite": "no", "maxmemory": "0", "maxmemory_policy": "noeviction",
+        ]
+        let all = sound.merging(fields) { $1 }
+        let listing = RedisReply.array(all.flatMap { [.status($0), .status($1)] })
+        var diagnosis = StoreDiagnosis(server: "s", requiredReplicas: 0)
+        diagnosis.judge(
+            StoreSettings(info: all, replies: [listing, .integer(0)]), info: all, of: try RedisConfiguration(url: url),
+            promotion)
+        return diagnosis
+    }
+}
+
 /// Everything that `chunks` decode to, or the error that broke the stream.
 func decode(_ chunks: [[UInt8]], limit: Int = 1 << 20) -> (replies: [RedisReply], error: String?) {
     var decoder = ReplyDecoder(maximumReplyBytes: limit)

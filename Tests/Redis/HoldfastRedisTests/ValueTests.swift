@@ -116,8 +116,11 @@ import Testing
 }
 
 @Suite struct HandshakeTests {
+    /// It is not asked for the settings of a store.
+    private let node = RedisConfiguration(address: .unix(path: "/x")).direct(to: .unix(path: "/x"))
+
     private func verdict(_ replies: [RedisReply], password: String? = nil) -> RedisError? {
-        var configuration = RedisConfiguration(address: .unix(path: "/x"))
+        var configuration = node
         configuration.password = password
         var handshake = Handshake(configuration, scripts: [])
         for reply in replies {
@@ -148,7 +151,7 @@ import Testing
 
     @Test func aUserWithoutTheRightToCallInfoIsServed() {
         var handshake = Handshake(RedisConfiguration(address: .unix(path: "/x")), scripts: [])
-        for _ in 0..<2 { _ = handshake.receive(.error("NOPERM this user has no permissions to run 'info'")) }
+        for _ in 0..<4 { _ = handshake.receive(.error("NOPERM this user has no permissions")) }
         let verdict = handshake.receive(.error("ERR unknown command 'HELLO'"))
         guard case .ready(let info, _) = verdict else { return #expect(Bool(false), "\(verdict)") }
         #expect(info.runID.isEmpty && info.version.isEmpty)
@@ -172,7 +175,7 @@ import Testing
     @Test func aServerThatIsTooOldForAScriptIsRefused() {
         let script = RedisScript(name: "take", minimumVersion: "6.2", feature: "the job queue", "return 1")
         func verdict(_ version: String) -> RedisError? {
-            var handshake = Handshake(RedisConfiguration(address: .unix(path: "/x")), scripts: [script])
+            var handshake = Handshake(node, scripts: [script])
             _ = handshake.receive(.bytes(Array("run_id:a\r\nredis_version:\(version)\r\n".utf8)))
             if case .refused(let error) = handshake.receive(.bytes(Array("d1".utf8))) { return error }
             return nil
@@ -184,15 +187,15 @@ import Testing
 
     @Test func withoutInfoAnOldServerIsRefusedToo() {
         let script = RedisScript(name: "take", minimumVersion: "6.2", feature: "the job queue", "return 1")
-        var handshake = Handshake(RedisConfiguration(address: .unix(path: "/x")), scripts: [script])
-        for reply in [RedisReply.error("NOPERM"), .status("d1"), .error("NOPERM")] { _ = handshake.receive(reply) }
+        var handshake = Handshake(node, scripts: [script])
+        for reply in [RedisReply.error("NOPERM"), .status("d1")] { _ = handshake.receive(reply) }
         let verdict = handshake.receive(.array(["server", "redis", "version", "6.0.16"].map { .status($0) }))
         #expect("\(verdict)".contains("has version 6.0.16"))
     }
 
     @Test(arguments: [false, true]) func onlyLockNodesNeedARunID(_ isNeeded: Bool) {
         let script = RedisScript(name: "a", needsRunID: isNeeded, "return 1")
-        var handshake = Handshake(RedisConfiguration(address: .unix(path: "/x")), scripts: [script])
+        var handshake = Handshake(node, scripts: [script])
         _ = handshake.receive(.status("redis_version:7.4.0\r\n"))
         #expect("\(handshake.receive(.status("d1")))".contains(isNeeded ? "has no run_id" : "ready("))
     }
@@ -204,8 +207,7 @@ import Testing
 
     @Test(arguments: [("sentinel", "it is a Sentinel"), ("standalone", "needs Lua scripts")])
     func aServerWithoutScriptsIsExplained(_ mode: String, _ cause: String) throws {
-        var handshake = Handshake(
-            try RedisConfiguration(url: "redis://a"), scripts: [RedisScript(name: "a", "return 1")])
+        var handshake = Handshake(node, scripts: [RedisScript(name: "a", "return 1")])
         _ = handshake.receive(.status("redis_version:7.0.15\r\nrun_id:4f\r\nredis_mode:\(mode)"))
         #expect("\(handshake.receive(.error("ERR unknown command 'SCRIPT'")))".contains(cause))
     }

@@ -37,9 +37,10 @@ public final class RedisServer: Sendable {
     public var socketPath: String { directory + "/redis.sock" }
     public var address: RedisAddress { .tcp(host: "127.0.0.1", port: port) }
 
-    /// No load outlasts its timeouts.
+    /// No load outlasts its timeouts. It accepts that the server has no append-only file.
     public var configuration: RedisConfiguration {
         var configuration = RedisConfiguration(address: address)
+        configuration.acceptsCrash = true
         configuration.maximumBackoff = .milliseconds(200)
         (configuration.connectTimeout, configuration.commandTimeout) = (.seconds(60), .seconds(60))
         return configuration

@@ -6,7 +6,7 @@ public struct RedisError: Error, Sendable, Hashable {
         case invalidConfiguration
         /// No connection could be made, or it was refused.
         case unreachable
-        /// The server refused the credentials, the database number or the client name.
+        /// The server refused the credentials, the database number or the client name, or its settings are unsuitable.
         case handshakeRefused
         /// The peer does not speak RESP, or sent a reply that belongs to no command.
         case protocolViolation
@@ -47,6 +47,8 @@ public struct RedisError: Error, Sendable, Hashable {
     /// What has failed. Callers treat a store's archive and its keys as parts of the store.
     package enum Source: Sendable, Hashable {
         case server, archive, encryption
+        /// The server answers, but its settings could lose acknowledged writes.
+        case settings
     }
 
     public init(_ code: Code, _ outcome: Outcome, _ message: String, server: String = "") {

@@ -31,7 +31,7 @@ struct ClusterDoctor: AsyncParsableCommand {
             Examples:
               holdfast cluster doctor
               holdfast cluster doctor --nodes redis://a,redis://b,redis://c --all
-              holdfast cluster doctor --store 'redis+sentinel://a,b,c/main?replicas=1'
+              holdfast cluster doctor --store 'redis+sentinel://a,b,c/main'
               holdfast cluster doctor --wait 3m && ssh node-b reboot
               holdfast cluster doctor --json --fail-on error
             """)

@@ -17,7 +17,7 @@ struct ClusterMigrate: AsyncParsableCommand {
 
             Examples:
               holdfast cluster migrate --store redis://old \\
-                --to 'redis+cluster://a,b,c?partitions=12&replicas=1'
+                --to 'redis+cluster://a,b,c?partitions=12'
               holdfast cluster migrate --to redis+cluster://a,b,c/shop --prefix pages: \\
                 --json
             """)

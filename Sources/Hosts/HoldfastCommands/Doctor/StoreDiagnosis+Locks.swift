@@ -40,7 +40,7 @@ extension StoreDiagnosis {
     ]
 
     private var promisesAsLockNode: [String] {
-        let replicas: String = "Next: replicas and ?replicas=1 would make acknowledged writes survive a failover."
+        let replicas: String = "Next: replicas would make acknowledged writes survive the loss of this server."
         return [
             "It is its own lock node. If it may have lost data, locks pause until the old leases have ended, and",
             "tokens keep growing. Nothing notices the writes that it has lost, so an effect can happen again.",

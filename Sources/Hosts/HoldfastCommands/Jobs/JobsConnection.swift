@@ -38,7 +38,7 @@ extension RedisClient {
                 return
             } catch {
                 // Only a store that fails over has replicas to wait for.
-                guard error.isPassing, failoverTimeout > .zero || configuration.replicas > 0 else { throw error }
+                guard error.isPassing, failoverTimeout > .zero || configuration.replicas ?? 0 > 0 else { throw error }
                 if error != reported { try? Output.error.line("holdfast: waiting for the store: \(error)".visible) }
                 reported = error
             }

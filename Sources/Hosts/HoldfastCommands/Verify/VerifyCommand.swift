@@ -38,7 +38,7 @@ struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
               holdfast verify --adapter 'ruby adapter.rb' --accept no-tokens
               holdfast verify --nodes redis://a,redis://b,redis://c --html verify.html
               holdfast verify --failover --seconds 120 \\
-                --store 'redis+sentinel://a,b,c/main?replicas=1'
+                --store 'redis+sentinel://a,b,c/main'
               holdfast verify --nodes rediss://a,rediss://b,rediss://c --tls-ca ca.pem
             """,
         subcommands: [VerifyAgent.self, VerifyAgentProcess.self, VerifyJob.self, VerifyRace.self, VerifyRaceHost.self])

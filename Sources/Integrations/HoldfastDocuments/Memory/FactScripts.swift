@@ -138,7 +138,8 @@ enum FactScripts {
             claim(name, ARGV[9])
             if once then call('SET', once, ARGV[11] .. ' ' .. revision, 'PX', ARGV[12]) end
             return { 'ok', revision }
-            """)
+            """
+    ).durable
 
     /// Deletes a fact.
     ///

@@ -68,7 +68,8 @@ extension JobScripts {
                   redis.call('ZADD', staged, int(SEC + 60), batch)
                 end
                 return next(renamed) and out or { $reply.ok }
-                """)
+                """
+    ).durable
 
     enum Settle: String, ScriptParameter { case batch, deletes }
 

@@ -28,7 +28,8 @@ extension JobScripts {
           and redis.call('ZSCORE', times, name) then return 1 end
         if due == '' then redis.call('ZREM', times, name) else redis.call('ZADD', times, due, name) end
         return 1
-        """)
+        """
+    ).durable
 
     enum CronRemove: String, ScriptParameter { case name }
 
@@ -153,7 +154,8 @@ extension JobScripts {
             redis.call('ZREMRANGEBYRANK', history, 0, -1001)
             redis.call('EXPIRE', history, 31536000)
             return $reply.enqueued
-            """)
+            """
+    ).durable
 
     static let cron = [cronDefine, cronRemove, cronPause, cronDue, cronTick]
 }

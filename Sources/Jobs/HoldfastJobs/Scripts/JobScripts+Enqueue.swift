@@ -51,7 +51,8 @@ extension JobScripts {
             end
             flush()
             return next(renamed) and out or { $reply.ok }
-            """)
+            """
+    ).durable
 
     /// After the sections have been read, `at` is the place of the argument that follows them.
     private static let refuseGuarded: LuaFragment = LuaFragment(

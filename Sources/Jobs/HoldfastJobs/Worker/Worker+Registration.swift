@@ -12,8 +12,6 @@ extension Worker {
         do {
             try await partitions[0].keys.checkServer(of: client)
             try await client.recordLayout()
-            // This warns of a store that may evict. A worker still finishes the work of one that does.
-            try? await partitions[0].client.checkEviction()
             left = try await sendRegistration(to: partitions[0])
         } catch {
             throw JobsError(error)

@@ -4,7 +4,9 @@ import HoldfastRuntime
 /// How a client reaches a lock cluster. All clients must list the same nodes in the same order.
 public struct LockClusterConfiguration: Sendable, Hashable {
     /// Independent Redis primaries: best an odd number, at least three. One is allowed for development.
-    public var nodes: [RedisConfiguration]
+    public var nodes: [RedisConfiguration] {
+        didSet { if !isStore { nodes = Self.withoutBarrier(nodes) } }
+    }
     /// Every key on the nodes begins with it.
     public var prefix = "holdfast:"
     /// How long a round waits for a majority. It should be much shorter than a lease's TTL, and much longer than a
@@ -76,7 +78,7 @@ public struct LockClusterConfiguration: Sendable, Hashable {
     }
 
     public init(nodes: [RedisConfiguration]) {
-        self.nodes = nodes
+        self.nodes = Self.withoutBarrier(nodes)
         for index in self.nodes.indices {
             // A node that is silent for long is treated as unreachable, so that attempts need not wait for it.
             self.nodes[index].commandTimeout = min(self.nodes[index].commandTimeout, .seconds(1))
@@ -88,6 +90,15 @@ public struct LockClusterConfiguration: Sendable, Hashable {
     /// - Throws: ``LockError/invalid(_:)`` when a URL is not usable.
     public init(urls: [String]) throws(LockError) {
         self.init(nodes: try urls.map(Self.server))
+    }
+
+    /// A lock node never fails over, so a replica that somebody has attached to it must not hold its replies back.
+    private static func withoutBarrier(_ nodes: [RedisConfiguration]) -> [RedisConfiguration] {
+        nodes.map { node in
+            var node = node
+            node.replicas = node.replicas ?? 0
+            return node
+        }
     }
 
     static func server(_ url: String) throws(LockError) -> RedisConfiguration {
@@ -104,7 +115,7 @@ public struct LockClusterConfiguration: Sendable, Hashable {
         guard Set(nodes.map(\.address)).count == nodes.count else {
             throw .invalid("a lock node is listed twice: every node must be a server of its own")
         }
-        guard isStore || nodes.allSatisfy({ $0.sentinels == nil && $0.replicas == 0 }) else {
+        guard isStore || nodes.allSatisfy({ $0.sentinels == nil && $0.replicas ?? 0 == 0 }) else {
             throw .invalid("Sentinels and replicas are for the store: a lock node is one server that never fails over")
         }
         guard nodes.allSatisfy({ $0.partition == nil }) else {

@@ -86,20 +86,5 @@ struct NodeFacts: Sendable {
     var version: String? { info["valkey_version"] ?? server?.version }
 
     /// The command line that runs `command` at this node with `redis-cli`.
-    func shell(_ command: String) -> String {
-        var place: String
-        switch configuration.address {
-        case .tcp(let host, let port): place = "-h \(host) -p \(port)"
-        case .unix(let path): place = "-s '\(path)'"
-        }
-        if configuration.database != 0 { place += " -n \(configuration.database)" }
-        if configuration.secure { place += " --tls" }
-        // The user of a lock node need not have the right to change the server.
-        let changesServer: Bool = ["ACL ", "CONFIG ", "REPLICAOF "].contains(where: command.hasPrefix)
-        if let user = configuration.username {
-            place += changesServer && user != "default" ? " --user ADMINISTRATOR" : " --user '\(user)'"
-        }
-        if configuration.password != nil || configuration.passwordSource != nil { place += " --askpass" }
-        return "redis-cli \(place) \(command)"
-    }
+    func shell(_ command: String) -> String { configuration.shellCommand(command) }
 }

@@ -32,7 +32,8 @@ struct LedgerScripts: Sendable {
         if redis.call('EXISTS', KEYS[1]) == 1 then return 0 end
         redis.call('HSET', KEYS[1], unpack(ARGV))
         return 1
-        """)
+        """
+    ).durable
 
     /// A new holder raises the fences of its two accounts and reads their balances.
     ///
@@ -71,7 +72,8 @@ struct LedgerScripts: Sendable {
                 if tonumber(ARGV[i + 1]) > fence then redis.call('HSET', KEYS[2], ARGV[i], ARGV[i + 1]) end
             end
             return balances
-            """)
+            """
+        ).durable
     }
 
     /// Writes both balances of a transfer, as its holder computed them from what it read, and the journal entry.
@@ -114,6 +116,7 @@ struct LedgerScripts: Sendable {
             end
             redis.call('HSET', KEYS[3], ARGV[1], id .. ' ' .. request)
             return {1, id}
-            """)
+            """
+        ).durable
     }
 }

@@ -1,4 +1,5 @@
 import HoldfastChaos
+import HoldfastRedis
 import NIOCore
 
 /// Reads Redis' protocol, in version 2 or 3. A transaction is one command, which happens at its `EXEC`.
@@ -61,6 +62,8 @@ struct RedisDecoder: WireDecoder {
         switch name {
         case "MONITOR", "SYNC", "PSYNC", "SENTINEL": throw .unreadable("Redis' \(name)")
         case "CLIENT" where first.uppercased() == "REPLY": throw .unreadable("Redis' CLIENT REPLY")
+        // Holdfast's clients ask this with each connection.
+        case "EXISTS" where first == RedisConfiguration.barrierKey: return nil
         case "SELECT": database = Int(first) ?? database
         case "MULTI": queued = []
         case "DISCARD": queued = nil

@@ -59,6 +59,10 @@ struct PartitionOwner {
                 former.map { $0.isFailing || $0.primary != nil }
                 ?? (named.hasFailed && nodes.contains { $0.primary == named.id && !$0.isFailing })
             owner = named
+            promotion.hasReplicas = nodes.contains { node in
+                // A primary that has been replaced has no slots, and is listed as a primary until it is back.
+                node.primary == named.id || node.isFailing && node.primary == nil && !node.hasSlots
+            }
             promotion.replicas = nodes.filter { $0.primary == named.id && !$0.isFailing }.map { replica in
                 PromotionOrder.Replica(address: replica.address, priority: replica.mayTakeOver ? 1 : 0)
             }

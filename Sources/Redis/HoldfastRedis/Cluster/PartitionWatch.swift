@@ -66,7 +66,7 @@ struct PartitionWatch: PrimarySource {
             record(report, in: &owners, watch.splits)
             watch.report {
                 PrimaryWatch.Verdict(
-                    primaries: owners.map(\.primary), passedOverReplicas: owners.map(\.promotion.passedOver.count),
+                    primaries: owners.map(\.primary), promotions: owners.map(\.promotion),
                     isNamed: owners.contains(where: \.isKnown))
             }
             guard doubts < Self.doubtsForOneNode, (try? await runtime.sleep(for: Self.shortestInterval)) != nil else {

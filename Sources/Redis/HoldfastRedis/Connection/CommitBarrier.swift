@@ -42,10 +42,8 @@ struct CommitBarrier {
     private var phase: Phase = .idle
     private var replies: [StoredReply] = []
 
-    /// Nil if the configuration asks for no replicas.
-    init?(_ configuration: RedisConfiguration) {
-        guard configuration.replicas > 0 else { return nil }
-        replicas = configuration.replicas
+    init(_ configuration: RedisConfiguration, replicas: Int) {
+        self.replicas = replicas
         // For WAIT, zero means no limit.
         timeout = max(.milliseconds(1), configuration.replicaTimeout)
         server = configuration.address.description
@@ -91,10 +89,11 @@ struct CommitBarrier {
         if reply.value >= confirmations { return nil }
         let need: String =
             confirmations == replicas
-            ? "the URL asks for \(replicas)" : "it takes \(confirmations) to include one that a failover would promote"
+            ? "it takes \(replicas)" : "it takes \(confirmations) to include one that a failover would promote"
         let message: String =
             "too few replicas have confirmed within \(timeout.seconds) s: \(reply.value), and \(need). "
-            + "'holdfast cluster doctor' shows their state"
+            + "Start them ('holdfast doctor' shows their state), or accept that a failover loses writes with "
+            + "replicas=0 in the store's URL"
         return RedisError(.timedOut, .outcomeUnknown, message, server: server)
     }
 
@@ -106,6 +105,6 @@ struct CommitBarrier {
 }
 
 extension RedisConfiguration {
-    /// The key that the commit barrier writes.
+    /// The key that the commit barrier writes. It also tells new clients that the server has replicas that are away.
     package static let barrierKey: String = "holdfast:barrier"
 }

@@ -3,9 +3,10 @@
 struct Handshake {
     enum Verdict {
         case pending
-        /// This command is to be sent too.
-        case asks([UInt8])
-        case ready(ServerInfo, scripts: [String])
+        /// These commands are to be sent too.
+        case asks([[UInt8]])
+        /// The promise is nil if the server was not asked for its settings.
+        case ready(ServerInfo, StorePromise?)
         case refused(RedisError)
     }
 
@@ -16,25 +17,30 @@ struct Handshake {
         case role
         case barrier
         case info
+        case setting
         case hello
         case script(RedisScript)
     }
 
     private var steps: [Step]
     let commands: [[UInt8]]
-    private let server: String
-    private let password: String?
-    private let passwordFile: String?
+    private let configuration: RedisConfiguration
+    private let isReplicatedShard: Bool
     private var answered = 0
     private var info: ServerInfo?
-    private var digests: [String] = []
-    /// Whether all sections of INFO were asked for. They tell of the memory too, but an ACL may allow only `server`.
+    private var fields: [String: String] = [:]
+    /// The replies to ``StoreSettings/commands(for:)``.
+    private var settings: [RedisReply] = []
+    private var hasTriedBarrier: Bool = false
+    /// Whether all sections of INFO were asked for. They tell the settings too, but an ACL may allow only `server`.
     private var asksForAll: Bool
 
-    init(_ configuration: RedisConfiguration, scripts: [RedisScript]) {
-        server = configuration.address.description
-        password = configuration.password
-        passwordFile = configuration.passwordSource?.path
+    private var server: String { configuration.address.description }
+
+    /// - Parameter isReplicatedShard: See ``StorePromise``.
+    init(_ configuration: RedisConfiguration, scripts: [RedisScript], isReplicatedShard: Bool = false) {
+        self.configuration = configuration
+        self.isReplicatedShard = isReplicatedShard
         var steps: [Step] = []
         var commands: [[UInt8]] = []
         if let password = configuration.password {
@@ -54,14 +60,14 @@ struct Handshake {
             steps.append(.role)
             commands.append(RESPEncoder.encode("HELLO", [2]))
         }
-        if configuration.replicas > 0 {
-            steps += [.barrier, .barrier]
-            commands += [RESPEncoder.encode("WAIT", [0, 1]), CommitBarrier.write(configuration)]
-        }
         steps.append(.info)
-        let asksForAll: Bool = !scripts.contains { $0.needsRunID }
-        self.asksForAll = asksForAll
+        // Lock nodes, Sentinels and subscribers have no barrier, and take no work of a store.
+        asksForAll = configuration.replicas != 0
         commands.append(RESPEncoder.encode("INFO", asksForAll ? [] : ["server"]))
+        for command in asksForAll ? StoreSettings.commands(for: configuration) : [] {
+            steps.append(.setting)
+            commands.append(command.encoded)
+        }
         for script in scripts {
             steps.append(.script(script))
             commands.append(RESPEncoder.encode("SCRIPT", ["LOAD", RedisArgument(script.source)]))
@@ -78,7 +84,8 @@ struct Handshake {
         precondition(answered < steps.count, "a handshake got more replies than it asked for")
         let step = steps[answered]
         answered += 1
-        if case .error(let text) = reply, RedisError.isTemporary(text) {
+        // A node of a cluster that was named like a single server may serve no key, and is refused for that later.
+        if case .error(let text) = reply, RedisError.isTemporary(text), !isStrayNode(step, text) {
             return .refused(
                 RedisError(.unreachable, .notSent, "the server is busy, and is tried again (\(text))", server: server))
         }
@@ -87,10 +94,10 @@ struct Handshake {
             return refuse("it is in protected mode, which refuses other machines: set a password on the server")
         case (.authenticate, .error(let text)):
             // Servers quote the arguments of a command that they do not know, and cut a long token short.
-            let start: Substring = password?.prefix(16) ?? ""
+            let start: Substring = configuration.password?.prefix(16) ?? ""
             let quote: Range<String.Index>? = start.isEmpty ? nil : text.firstRange(of: start)
             let shown: String = quote.map { text[..<$0.lowerBound] + "…" } ?? text
-            let origin = passwordFile.map { ", which was read from \($0)" } ?? ""
+            let origin = (configuration.passwordSource?.path).map { ", which was read from \($0)" } ?? ""
             return refuse("the credentials were refused (\(shown)): check user and password\(origin)")
         case (_, .error(let text)) where text.hasPrefix("NOAUTH"):
             return refuse("the server requires a password: give one in the URL")
@@ -101,7 +108,9 @@ struct Handshake {
                 RedisError(
                     .unreachable, .notSent, "the Sentinels name this server, but it is a replica", server: server))
         case (.barrier, .error(let text)) where text.hasPrefix("NOPERM") || text.hasPrefix("ERR unknown command"):
-            return refuse("replicas=… needs WAIT and the key holdfast:barrier: allow both (\(text))")
+            return refuse(
+                "a store with replicas needs WAIT and the key holdfast:barrier (\(text)): allow both, or accept that a "
+                    + "failover loses writes with replicas=0 in its URL")
         // An ACL with `-@dangerous` forbids INFO, or `rename-command` has removed it. Jobs and resources do without;
         // lock nodes need the run id.
         case (.info, .error(let text)) where text.hasPrefix("NOPERM") || text.hasPrefix("ERR unknown command"):
@@ -109,10 +118,12 @@ struct Handshake {
             if !text.hasPrefix("NOPERM") { asksForAll = false }
         case (.info, .error(let text)): return refuse("INFO was refused: \(text)")
         case (.info, _):
-            guard let info = reply.text.flatMap({ ServerInfo(fields: ServerInfo.fields(of: $0)) }) else {
+            fields = ServerInfo.fields(of: reply.text ?? "")
+            guard let info = ServerInfo(fields: fields) else {
                 return refuse("it answers, but is not a Redis server: its INFO has no redis_version")
             }
             self.info = info
+        case (.setting, _): settings.append(reply)
         case (.hello, _):
             info = ServerInfo(hello: reply)
             for case .script(let script) in steps where isTooOld(for: script) { return refuseVersion(for: script) }
@@ -131,20 +142,34 @@ struct Handshake {
         case (.script(let script), _):
             guard let digest = reply.text else { return refuse("SCRIPT LOAD gave no digest") }
             script.learn(digest, byHandshake: true)
-            digests.append(digest)
         case (.authenticate, _), (.select, _), (.name, _), (.role, _), (.barrier, _): break
         }
         guard answered == steps.count, let info else { return .pending }
-        if case .hello = step { return .ready(info, scripts: digests) }
-        guard info == .untold else { return .ready(info, scripts: digests) }
+        if case .hello = step { return conclude(info) }
+        guard info == .untold, !hasTriedBarrier else { return conclude(info) }
         if asksForAll {
             asksForAll = false
             steps.append(.info)
-            return .asks(RESPEncoder.encode("INFO", ["server"]))
+            return .asks([RESPEncoder.encode("INFO", ["server"])])
         }
         // Every user may call HELLO, which tells the version and the mode.
         steps.append(.hello)
-        return .asks(RESPEncoder.encode("HELLO", [2]))
+        return .asks([RESPEncoder.encode("HELLO", [2])])
+    }
+
+    /// A user who may not use the barrier must learn that before a write, whose outcome would be unknown.
+    private mutating func conclude(_ info: ServerInfo) -> Verdict {
+        guard !settings.isEmpty else { return .ready(info, nil) }
+        let promise = StorePromise(
+            StoreSettings(info: fields, replies: settings), configuration, isReplicatedShard: isReplicatedShard)
+        guard promise.replicas > 0, !hasTriedBarrier else { return .ready(info, promise) }
+        hasTriedBarrier = true
+        steps += [.barrier, .barrier]
+        return .asks([RESPEncoder.encode("WAIT", [0, 1]), CommitBarrier.write(configuration)])
+    }
+
+    private func isStrayNode(_ step: Step, _ error: String) -> Bool {
+        if case .setting = step { error.hasPrefix("CLUSTERDOWN") } else { false }
     }
 
     private func isTooOld(for script: RedisScript) -> Bool { info?.isOlder(than: script.minimumVersion) == true }

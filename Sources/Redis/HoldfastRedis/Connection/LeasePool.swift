@@ -96,11 +96,10 @@ private final class SingleConnection: @unchecked Sendable {
             configuration, strand: parent.strand, runtime: parent.runtime,
             onOpen: { [self] in
                 guard let pipeline = reference.object else { return }
-                parent.shakeHands(on: pipeline, scripts: []) { [self] info in
+                parent.shakeHands(on: pipeline, scripts: []) { [self] info, _ in
                     timer?.cancel()
                     // Whoever asked may be gone; then nobody else would ever end this connection.
-                    let connection: Link.ReadyConnection = .init(
-                        pipeline: pipeline, info: info, since: parent.runtime.now)
+                    let connection: Link.ReadyConnection = .init(pipeline: pipeline, info: info)
                     if !opening.resolve(.success(connection)) {
                         pipeline.end(RedisError(.closed, .notSent, "nobody waits for it", server: parent.server))
                     }

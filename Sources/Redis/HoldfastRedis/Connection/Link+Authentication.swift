@@ -10,7 +10,9 @@ extension Link {
 
     /// Makes an open pipeline usable, or ends it. On the strand only.
     /// - Parameter onReady: Called on the strand.
-    func shakeHands(on pipeline: Pipeline, scripts: [RedisScript], onReady: @escaping @Sendable (ServerInfo) -> Void) {
+    func shakeHands(
+        on pipeline: Pipeline, scripts: [RedisScript], onReady: @escaping @Sendable (ServerInfo, StorePromise?) -> Void
+    ) {
         guard let source = configuration.passwordSource else {
             return shakeHands(on: pipeline, password: configuration.password, scripts: scripts, onReady: onReady)
         }
@@ -28,22 +30,24 @@ extension Link {
 
     private func shakeHands(
         on pipeline: Pipeline, password: String?, scripts: [RedisScript],
-        onReady: @escaping @Sendable (ServerInfo) -> Void
+        onReady: @escaping @Sendable (ServerInfo, StorePromise?) -> Void
     ) {
         var configuration: RedisConfiguration = configuration(for: pipeline.address)
         configuration.password = password
         // A proxy accepts at once, and makes its own TLS handshake with the server while the first answer is due.
         if configuration.isConnectTimeoutSet { pipeline.allow(extra: configuration.connectTimeout) }
-        let handshake: Handshake = Handshake(configuration, scripts: scripts)
-        let sink: HandshakeSink = HandshakeSink(handshake, on: pipeline) { [configuration, watch] verdict in
+        let handshake = Handshake(configuration, scripts: scripts, isReplicatedShard: isReplicatedShard)
+        let sink: HandshakeSink = HandshakeSink(handshake, on: pipeline) { [weak self, configuration, watch] verdict in
             switch verdict {
             case .pending, .asks: break
-            case .ready(let info, _):
+            case .ready(let info, let promise):
                 pipeline.allow(extra: .zero)
-                pipeline.enableBarrier(configuration) { watch?.passedOverReplicas(for: configuration) ?? 0 }
+                if let replicas = promise?.replicas, replicas > 0 {
+                    self?.raiseBarrier(on: pipeline, replicas: replicas)
+                }
                 pipeline.enableGate(watch, configuration)
                 pipeline.keepAuthenticated(configuration)
-                onReady(info)
+                onReady(info, promise)
             case .refused(let error):
                 if error.code == .handshakeRefused, let password { configuration.passwordSource?.refused(password) }
                 pipeline.end(error)

@@ -34,15 +34,15 @@ final class Link: @unchecked Sendable {
     final class ReadyConnection: Sendable {
         let pipeline: Pipeline
         let info: ServerInfo
-        /// When it was made.
-        let since: Instant
+        /// When the server's settings were last found to keep acknowledged writes; nil if they were not.
+        let safeSince: Mutex<Instant?>
         /// When it was made, if the link had lost a connection or had found no server before.
         let outageEnd: Instant?
 
-        init(pipeline: Pipeline, info: ServerInfo, since: Instant, outageEnd: Instant? = nil) {
+        init(pipeline: Pipeline, info: ServerInfo, safeSince: Instant? = nil, outageEnd: Instant? = nil) {
             self.pipeline = pipeline
             self.info = info
-            self.since = since
+            self.safeSince = Mutex(safeSince)
             self.outageEnd = outageEnd
         }
     }
@@ -229,15 +229,16 @@ final class Link: @unchecked Sendable {
 
     private func shakeHands() {
         guard let pipeline = attempt else { return }
-        shakeHands(on: pipeline, scripts: scripts) { [weak self] info in self?.established(pipeline, info) }
+        shakeHands(on: pipeline, scripts: scripts) { [weak self] in self?.established(pipeline, $0, $1) }
     }
 
-    private func established(_ pipeline: Pipeline, _ info: ServerInfo) {
+    private func established(_ pipeline: Pipeline, _ info: ServerInfo, _ promise: StorePromise?) {
         timer?.cancel()
         readySince = runtime.now
         prepare(pipeline)
         let connection = ReadyConnection(
-            pipeline: pipeline, info: info, since: runtime.now, outageEnd: hasSeenOutage ? readySince : nil)
+            pipeline: pipeline, info: info, safeSince: promise?.risks.isEmpty == true ? readySince : nil,
+            outageEnd: hasSeenOutage ? readySince : nil)
         let waiting = shared.withLock { shared -> [Promise<ReadyConnection>]? in
             guard case .connecting = shared.phase else { return nil }
             shared.phase = .ready(connection)
@@ -340,7 +341,7 @@ final class HandshakeSink: ReplySink, @unchecked Sendable {
         guard let report, case .reply(let cursor) = outcome else { return }
         let verdict = handshake.receive(cursor.materialized())
         if case .pending = verdict { return }
-        if case .asks(let command) = verdict { return send(command) }
+        if case .asks(let commands) = verdict { return commands.forEach(send) }
         self.report = nil
         report(verdict)
     }

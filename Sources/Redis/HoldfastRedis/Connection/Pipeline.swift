@@ -62,9 +62,8 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
         decoder = ReplyDecoder(maximumReplyBytes: configuration.maximumReplyBytes)
         maximumBackoff = configuration.maximumBackoff
         watchdog = Watchdog(
-            commandTimeout: configuration.commandTimeout
-                + (configuration.replicas > 0 ? configuration.replicaTimeout : .zero),
-            idleCheckInterval: configuration.idleCheckInterval, now: runtime.now)
+            commandTimeout: configuration.commandTimeout, idleCheckInterval: configuration.idleCheckInterval,
+            now: runtime.now)
         self.onOpen = onOpen
         self.onEnd = onEnd
     }
@@ -104,10 +103,12 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
     /// Extra patience while a command waits at the server on purpose.
     func allow(extra: Duration) { watchdog.grace = extra }
 
-    /// Puts all later commands behind the commit barrier, if the configuration has one. Call it after the handshake.
+    /// Puts all later commands behind the commit barrier, unless they are already. Call it after the handshake.
     /// - Parameter passedOverReplicas: Asked for each batch; see ``PromotionOrder/passedOver``.
-    func enableBarrier(_ configuration: RedisConfiguration, passedOverReplicas: @escaping () -> Int) {
-        barrier = CommitBarrier(configuration)
+    func enableBarrier(_ configuration: RedisConfiguration, replicas: Int, passedOverReplicas: @escaping () -> Int) {
+        guard barrier == nil else { return }
+        barrier = CommitBarrier(configuration, replicas: replicas)
+        watchdog.commandTimeout += configuration.replicaTimeout
         self.passedOverReplicas = passedOverReplicas
     }
 

@@ -15,8 +15,7 @@ final class PrimaryWatch: Sendable {
     /// The source's findings for each partition.
     struct Verdict {
         var primaries: [Result<RedisAddress, RedisError>]
-        /// The number of ``PromotionOrder/passedOver``.
-        var passedOverReplicas: [Int]
+        var promotions: [PromotionOrder]
         /// Whether a primary was ever named.
         var isNamed: Bool
     }
@@ -44,8 +43,8 @@ final class PrimaryWatch: Sendable {
         self.source = source
         self.runtime = runtime
         let unknown: [Result<RedisAddress, RedisError>] = source.unknown
-        state = Mutex(
-            State(verdict: Verdict(primaries: unknown, passedOverReplicas: unknown.map { _ in 0 }, isNamed: false)))
+        let verdict = Verdict(primaries: unknown, promotions: unknown.map { _ in PromotionOrder() }, isNamed: false)
+        state = Mutex(State(verdict: verdict))
     }
 
     /// The primary for this configuration, or why none may be used now.
@@ -53,8 +52,8 @@ final class PrimaryWatch: Sendable {
         state.withLock { $0.verdict.primaries[configuration.partition?.index ?? 0] }
     }
 
-    func passedOverReplicas(for configuration: RedisConfiguration) -> Int {
-        state.withLock { $0.verdict.passedOverReplicas[configuration.partition?.index ?? 0] }
+    func promotion(for configuration: RedisConfiguration) -> PromotionOrder {
+        state.withLock { $0.verdict.promotions[configuration.partition?.index ?? 0] }
     }
 
     var hasNamedPrimary: Bool { state.withLock { $0.verdict.isNamed } }

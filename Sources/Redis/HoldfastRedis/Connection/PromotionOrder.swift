@@ -16,6 +16,8 @@ struct PromotionOrder: Sendable, Hashable {
     var replicas: [Replica] = []
     /// False if there may be further replicas, of which nothing is known.
     var isComplete: Bool = true
+    /// Whether a cluster lists replicas of the primary, or a failed node that may come back as one.
+    var hasReplicas: Bool = false
 
     /// Whether replicas answer, but none of them may be promoted.
     var lacksCandidate: Bool { !replicas.isEmpty && bestPriority == nil }

@@ -16,7 +16,7 @@ struct Watchdog {
         case dead(silentFor: Duration)
     }
 
-    private let commandTimeout: Duration
+    var commandTimeout: Duration
     private let idleCheckInterval: Duration
     private var lastSign: Instant
     private var hasAsked = false

@@ -6,7 +6,7 @@ extension StoreDiagnosis {
     public static func examine(
         _ store: RedisConfiguration, transport: any ByteTransport = NIOTransport(), runtime: any Runtime = LiveRuntime()
     ) async -> StoreDiagnosis {
-        var diagnosis: StoreDiagnosis = StoreDiagnosis(server: store.location, requiredReplicas: store.replicas)
+        var diagnosis: StoreDiagnosis = StoreDiagnosis(server: store.location, requiredReplicas: store.replicas ?? 0)
         var address: RedisAddress? = store.address
         var promotions: [RedisAddress: PromotionOrder] = [:]
         if let sentinels = store.sentinels {
@@ -49,7 +49,7 @@ extension StoreDiagnosis {
             diagnosis.failure = "no Sentinel names the primary"
             return diagnosis
         }
-        await diagnosis.examine(store.direct(to: address), promotions[address], transport, runtime)
+        await diagnosis.examine(address, of: store, promotions[address], transport, runtime)
         if store.partition != nil {
             await diagnosis.examineCluster(store, others: others, promotions, transport, runtime)
         }
@@ -62,8 +62,8 @@ extension StoreDiagnosis {
     ) async {
         shards = []
         for other in others {
-            var shard: StoreDiagnosis = StoreDiagnosis(server: other.description, requiredReplicas: store.replicas)
-            await shard.examine(store.direct(to: other), promotions[other], transport, runtime)
+            var shard: StoreDiagnosis = StoreDiagnosis(server: other.description, requiredReplicas: 0)
+            await shard.examine(other, of: store, promotions[other], transport, runtime)
             for var problem in shard.problems where !problems.contains(problem) {
                 problem.what = "the shard \(other): \(problem.what)"
                 problems.append(problem)
@@ -83,28 +83,22 @@ extension StoreDiagnosis {
     }
 
     private mutating func examine(
-        _ primary: RedisConfiguration, _ promotion: PromotionOrder?, _ transport: any ByteTransport,
-        _ runtime: any Runtime
+        _ primary: RedisAddress, of store: RedisConfiguration, _ promotion: PromotionOrder?,
+        _ transport: any ByteTransport, _ runtime: any Runtime
     ) async {
-        server = primary.address.description
-        switch await Self.ask(primary, transport, runtime, Self.settings) {
-        case .success(let settings):
-            judge(settings, promotion ?? PromotionOrder(), acceptsEviction: primary.acceptsEviction)
+        server = primary.description
+        let answer = await Self.ask(store.direct(to: primary), transport, runtime) { client throws(RedisError) in
+            try await client.readSettings(on: try await client.connectionThroughFailover(), of: store)
+        }
+        switch answer {
+        case .success(let (settings, info)):
+            var store = store
+            store.address = primary
+            judge(settings, info: info, of: store, promotion ?? PromotionOrder())
         case .failure(let error):
             failure = error.message
             add(error: "it does not answer (\(error.message))", "start it, or check its URL")
         }
-    }
-
-    /// The fields of INFO, and `appendfsync`, as far as the server tells them.
-    private static func settings(of client: RedisClient) async throws(RedisError) -> [String: String] {
-        let replies: [Result<RedisReply, RedisError>] = try await client.pipeline([
-            RedisCommand("INFO"), RedisCommand("CONFIG", "GET", "appendfsync"),
-        ])
-        if case .failure(let error) = replies[0], error.code != .server { throw error }
-        var fields: [String: String] = ServerInfo.fields(of: (try? replies[0].get())?.text ?? "")
-        fields["appendfsync"] = (try? replies[1].get())?.array?.last?.text
-        return fields
     }
 
     static func ask<Value>(

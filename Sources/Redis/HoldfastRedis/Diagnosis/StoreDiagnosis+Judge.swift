@@ -42,45 +42,39 @@ extension StoreDiagnosis {
         return newest.primary
     }
 
-    /// - Parameter settings: The fields of INFO, and `appendfsync`.
+    /// - Parameter store: The configuration, with the address of the primary.
     mutating func judge(
-        _ settings: [String: String], _ promotion: PromotionOrder = PromotionOrder(), acceptsEviction: Bool = false
+        _ settings: StoreSettings, info: [String: String], of store: RedisConfiguration,
+        _ promotion: PromotionOrder = PromotionOrder()
     ) {
-        version = settings["valkey_version"] ?? settings["redis_version"]
-        // A user who may not call INFO is no problem of the store.
-        guard version != nil else { return }
-        fsync = settings["aof_enabled"] == "0" ? "off" : settings["appendfsync"]
-        replicas = (0..<(settings["connected_slaves"].flatMap { Int($0) } ?? 0)).compactMap { index in
-            settings["slave\(index)"].map(Self.replica)
-        }
-        if (settings["redis_mode"] ?? settings["server_mode"]) == "sentinel" {
+        version = info["valkey_version"] ?? info["redis_version"]
+        fsync = settings.hasAppendOnlyFile == false ? "off" : settings.fsync
+        replicas = Replica.list(in: info)
+        if (info["redis_mode"] ?? info["server_mode"]) == "sentinel" {
             return add(error: "it is a Sentinel, which stores no data", "use redis+sentinel://host:port/name")
         }
-        guard settings["role"] != "slave" else {
+        guard info["role"] != "slave" else {
             return add(error: "it is a replica, which takes no writes", "give the URL of its primary or its Sentinels")
         }
+        let verdict = StorePromise(settings, store, isReplicatedShard: promotion.hasReplicas)
+        requiredReplicas = verdict.replicas
+        if let refusal = verdict.refusal(of: store) { add(error: refusal.cause, refusal.remedy) }
+        guard version != nil else { return }
         judgeReplication(promotion)
         judgePromotion(promotion)
-        judgeDisk(settings)
-        judgeMemory(settings, acceptsEviction)
+        if ["aof_last_write_status", "rdb_last_bgsave_status"].contains(where: { info[$0] == "err" }) {
+            add(error: "it cannot write to its disk", "look at its log, and at the free space")
+        }
+        if let memory = settings.memory, memory.evictionPolicy == nil { judgeMemory(memory.usedShare ?? 0) }
         promise =
             switch fsync {
             case _ where requiredReplicas > 0: promotion.isComplete ? .replicated : .unknown
             case _ where !replicas.isEmpty || !sentinels.isEmpty: .asynchronous
-            case "always": .synced
+            case nil: .unknown
+            case "always" where settings.skipsFsyncInRewrites == false: .synced
             case "off": .volatile
             default: .persisted
             }
-    }
-
-    /// - Parameter line: Such as `ip=10.0.0.2,port=6379,state=online,offset=14,lag=0`.
-    private static func replica(_ line: String) -> Replica {
-        func field(_ name: String) -> String {
-            String(line.split(separator: ",").first { $0.hasPrefix(name + "=") }?.dropFirst(name.count + 1) ?? "")
-        }
-        return Replica(
-            server: "\(field("ip")):\(field("port"))", isOnline: field("state") == "online",
-            lagSeconds: Int(field("lag")) ?? 0)
     }
 
     private mutating func judgeReplication(_ promotion: PromotionOrder) {
@@ -92,13 +86,14 @@ extension StoreDiagnosis {
         let usable: Int = replicas.count - late.count
         let needed: Int = PromotionOrder.confirmations(wanted: requiredReplicas, passedOver: promotion.passedOver.count)
         if usable < needed {
-            let need: String =
-                needed == requiredReplicas ? "the URL asks for replicas=\(needed)" : "\(needed) replicas must confirm"
-            add(error: "\(need), and \(usable) work, so every command fails", "start the replicas")
+            let gone: String =
+                sentinels.isEmpty && !promotion.hasReplicas
+                ? ". If they are gone for good, stop all processes and delete the Redis key \(CommitBarrier.key)" : ""
+            add(
+                error: "\(needed) of its replicas must confirm, and \(usable) work, so every command fails",
+                "start the replicas, or accept that a failover loses writes with replicas=0 in the URL" + gone)
         } else if requiredReplicas > 0, usable == requiredReplicas {
             add(warning: "all work stops if one more server fails", "start or add a replica")
-        } else if requiredReplicas == 0, usable > 0 {
-            add(warning: "no command waits for the replicas", "add ?replicas=1 to the store's URL")
         } else if usable == 0, !sentinels.isEmpty {
             add(warning: "no replica could take over", "start the replicas")
         }
@@ -125,28 +120,12 @@ extension StoreDiagnosis {
         }
     }
 
-    private mutating func judgeDisk(_ settings: [String: String]) {
-        if fsync == "off" {
-            let harm: String = replicas.isEmpty ? "its newest data" : "its newest data, and then so do its replicas"
-            add(warning: "it has no append-only file, so a restart loses \(harm)", "set appendonly yes")
-        }
-        if ["aof_last_write_status", "rdb_last_bgsave_status"].contains(where: { settings[$0] == "err" }) {
-            add(error: "it cannot write to its disk", "look at its log, and at the free space")
-        }
-    }
-
-    private mutating func judgeMemory(_ settings: [String: String], _ acceptsEviction: Bool) {
-        guard let limit = settings["maxmemory"].flatMap({ Int64($0) }), limit > 0 else { return }
-        if let policy = settings["maxmemory_policy"], policy != "noeviction" {
-            if acceptsEviction { return }
-            add(error: "it deletes keys when its memory is full (\(policy))", "set maxmemory-policy noeviction")
-        }
-        let used: Int64 = settings["used_memory"].flatMap { Int64($0) } ?? 0
+    private mutating func judgeMemory(_ usedShare: Double) {
         let remedy: String = "delete data, or raise maxmemory"
-        if used >= limit {
+        if usedShare >= 1 {
             add(error: "its memory is full", remedy)
-        } else if used >= limit / 10 * 9 {
-            add(warning: "its memory is \(used * 100 / limit) % full", remedy)
+        } else if usedShare >= 0.9 {
+            add(warning: "its memory is \(Int(usedShare * 100)) % full", remedy)
         }
     }
 }

@@ -2,15 +2,12 @@
 package struct ServerMemory: Sendable, Hashable {
     /// The `maxmemory-policy` under which the server deletes keys at its limit; nil if it never does, or does not tell.
     package let evictionPolicy: String?
-    /// How many keys it has deleted so since its start.
-    package let evictedKeys: Int64
     private let used: Int64
     private let limit: Int64
 
     package init(fields: [String: String]) {
         used = fields["used_memory"].flatMap { Int64($0) } ?? 0
         limit = fields["maxmemory"].flatMap { Int64($0) } ?? 0
-        evictedKeys = fields["evicted_keys"].flatMap { Int64($0) } ?? 0
         let policy: String? = fields["maxmemory_policy"]
         evictionPolicy = limit > 0 && policy != "noeviction" ? policy : nil
     }
@@ -20,7 +17,4 @@ package struct ServerMemory: Sendable, Hashable {
 
     /// The used share of the limit. Nil without a limit.
     package var usedShare: Double? { limit > 0 ? Double(used) / Double(limit) : nil }
-
-    /// A server that evicts stays just below its limit.
-    var isNearLimit: Bool { limit > 0 && used >= limit / 10 * 9 }
 }

@@ -15,6 +15,8 @@ public final class RedisScript: Sendable {
     package let feature: String
     /// Whether the script relies on the server's run id. A user who may not call INFO is refused then.
     package let needsRunID: Bool
+    /// See ``durable``.
+    let needsDurability: Bool
     /// For a reviewer: what the script does, its KEYS and its ARGV, what it returns, and what is atomic.
     package let contract: String
     /// How it was written and assembled; nil for plain Lua.
@@ -31,6 +33,7 @@ public final class RedisScript: Sendable {
         minimumVersion = "5.0"
         feature = name
         needsRunID = false
+        needsDurability = false
         contract = ""
         assembly = nil
     }
@@ -47,7 +50,23 @@ public final class RedisScript: Sendable {
         self.minimumVersion = minimumVersion
         self.feature = feature ?? name
         self.needsRunID = needsRunID
+        needsDurability = false
     }
+
+    private init(durable script: RedisScript) {
+        name = script.name
+        source = script.source
+        minimumVersion = script.minimumVersion
+        feature = script.feature
+        needsRunID = script.needsRunID
+        needsDurability = true
+        contract = script.contract
+        assembly = script.assembly
+    }
+
+    /// The same script, marked as one whose write somebody relies on. A client does not send it to a server that could
+    /// lose the write, unless the URL accepts that risk.
+    package var durable: RedisScript { Self(durable: self) }
 
     /// The SHA-1 digest of the source in hexadecimal; nil until a server has returned it.
     public var digest: String? { knownDigest.withLock { $0?.text } }
@@ -124,6 +143,7 @@ public final class RedisScript: Sendable {
     /// Encodes a call as a command. With `bySource` it also works on a server that may have forgotten the script.
     public func command(keys: [RedisArgument], arguments: RedisArguments, bySource: Bool = false) -> RedisCommand {
         let bySource: Bool = bySource || !isPreloaded.load(ordering: .relaxed)
-        return RedisCommand(encoded: encodeCall(keys: keys, arguments: arguments, bySource: bySource))
+        return RedisCommand(
+            encoded: encodeCall(keys: keys, arguments: arguments, bySource: bySource), needsDurability: needsDurability)
     }
 }

@@ -50,6 +50,7 @@ extension RedisConfiguration {
             var sentinel: RedisConfiguration = RedisConfiguration(address: address)
             (sentinel.secure, sentinel.username, sentinel.password) = (secure, sentinels?.username, sentinels?.password)
             sentinel.passwordSource = sentinels?.passwordSource
+            sentinel.replicas = 0
             // A Sentinel that hangs must not delay the others' word for long.
             sentinel.connectTimeout = min(connectTimeout / 2, .seconds(2))
             sentinel.commandTimeout = min(commandTimeout, .seconds(2))

@@ -20,10 +20,10 @@ package struct SentinelReport: Sendable, Hashable {
             RedisCommand("SENTINEL", "REPLICAS", RedisArgument(name)),
         ])
         let fields: [String: String]
-        do { fields = Self.fields(of: try replies[0].get()) } catch { throw explained(error, name: name) }
+        do { fields = try replies[0].get().fields } catch { throw explained(error, name: name) }
         // An ACL may forbid the list, and `replica-announced no` hides a replica from it.
         if case .failure(let error) = replies[2], error.code != .server { throw error }
-        let listed: [[String: String]] = ((try? replies[2].get())?.array ?? []).map(Self.fields)
+        let listed: [[String: String]] = ((try? replies[2].get())?.array ?? []).map(\.fields)
         guard let address = try replies[1].get().array, address.count == 2, let host = address[0].text,
             let port = address[1].integer, let epoch = fields["config-epoch"].flatMap({ Int64($0) })
         else { throw RedisError(.unexpectedReply, .answered, "the Sentinel names no primary", server: sentinel.server) }
@@ -37,13 +37,6 @@ package struct SentinelReport: Sendable, Hashable {
             isFailingOver: fields["failover-state"].map { !["reconf_slaves", "update_config"].contains($0) } ?? false,
             quorum: fields["quorum"].flatMap { Int($0) } ?? 1,
             sentinels: (fields["num-other-sentinels"].flatMap { Int($0) } ?? 0) + 1, promotion: promotion)
-    }
-
-    private static func fields(of reply: RedisReply) -> [String: String] {
-        let parts: [String] = reply.array?.map { $0.text ?? "" } ?? []
-        var fields: [String: String] = [:]
-        for index in stride(from: 1, to: parts.count, by: 2) { fields[parts[index - 1]] = parts[index] }
-        return fields
     }
 
     /// Nil for a replica that does not answer the Sentinel.

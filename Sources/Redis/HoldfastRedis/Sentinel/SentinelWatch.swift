@@ -75,8 +75,7 @@ final class SentinelWatch: PrimarySource {
             tally.withLock { tally in
                 tally.record(report, from: index)
                 return PrimaryWatch.Verdict(
-                    primaries: [tally.primary], passedOverReplicas: [tally.promotion.passedOver.count],
-                    isNamed: tally.hasNamedPrimary)
+                    primaries: [tally.primary], promotions: [tally.promotion], isNamed: tally.hasNamedPrimary)
             }
         }
     }

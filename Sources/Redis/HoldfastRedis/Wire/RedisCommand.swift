@@ -7,6 +7,8 @@ public struct RedisCommand: Sendable, Hashable {
     /// Whether the command can safely be repeated after an unknown outcome. A client retries only such commands.
     public private(set) var isIdempotent = false
     private(set) var isSplitTolerant = false
+    /// Whether the command calls a ``RedisScript/durable`` script.
+    private(set) var needsDurability: Bool = false
 
     /// Commands that wait at the server would stall everybody behind them on a shared connection.
     package static let blockingNames: Set<String> = [
@@ -31,7 +33,10 @@ public struct RedisCommand: Sendable, Hashable {
         encoded = RESPEncoder.encode(name, arguments)
     }
 
-    init(encoded: [UInt8]) { self.encoded = encoded }
+    init(encoded: [UInt8], needsDurability: Bool = false) {
+        self.encoded = encoded
+        self.needsDurability = needsDurability
+    }
 
     /// The same command, marked as safe to repeat.
     public var idempotent: RedisCommand {

@@ -119,7 +119,8 @@ extension AgentRuns {
             votes = cjson.encode(votes)
             call('HSET', run, $arg.votesField, votes)
             return votes
-            """)
+            """
+    ).durable
 }
 
 extension RunApproval {

@@ -41,7 +41,10 @@ extension RunStore {
     /// with live runs that have ended since, and only the archive can tell. It is asked once for each such server.
     package func checkServer() async throws(RunError) {
         let runID: String
-        do { runID = try await client.serverRunID() } catch { throw .store(error) }
+        do {
+            try await client.checkDurability()
+            runID = try await client.serverRunID()
+        } catch { throw .store(error) }
         let server = CheckedServer(runID: runID, database: client.configuration.database, prefix: keys.prefix)
         if client.storage.change(Set<CheckedServer>(), { $0.contains(server) }) { return }
         if try await hasArchive() {

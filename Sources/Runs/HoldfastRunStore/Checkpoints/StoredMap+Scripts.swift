@@ -34,7 +34,8 @@ extension StoredMap {
             end
             changed($arg.empties == '1')
             return ''
-            """)
+            """
+    ).durable
 
     package static let readScript: RedisScript = RedisScript(
         ofRuns: "map.read", parameters: "map",

@@ -96,5 +96,6 @@ extension RunScripts {
             if status ~= '' then changeStatus(lastData) end
             tell(id)
             return reply('ok', used)
-            """)
+            """
+    ).durable
 }

@@ -111,5 +111,6 @@ extension RunScripts {
                 end
                 call('RPUSH', line(name), id)
                 return { 'created', policy ~= 'queue' and active or nil }
-                """)
+                """
+    ).durable
 }

@@ -75,7 +75,8 @@ package enum RunScripts {
             write(id, 'decided', data)
             wake(id, '')
             return 'decided'
-            """)
+            """
+    ).durable
 
     enum Cancel: String, ScriptParameter {
         case named, data, lastData
@@ -244,7 +245,8 @@ package enum RunScripts {
             write(id, 'reopened', data)
             activate(id)
             return { 'ok' }
-            """)
+            """
+    ).durable
 
     enum Remove: String, ScriptParameter {
         case id, updated

@@ -90,7 +90,8 @@ import Testing
     @Test func aRunOutlivesAStoreThatDoesNotAnswer() async throws {
         try await RunFixture.with { fixture in
             let gate = fixture.server.directory + "/gate"
-            var configuration = RedisConfiguration(address: .unix(path: gate))
+            var configuration = fixture.server.configuration
+            configuration.address = .unix(path: gate)
             configuration.connectTimeout = .milliseconds(50)
             let client = RedisClient(configuration)
             // The worker itself reaches the store, so that it can say how the execution ended.

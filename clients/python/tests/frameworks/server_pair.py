@@ -41,7 +41,7 @@ class Store:
 
     def start(self, *options):
         settings = ["--bind", "127.0.0.1", "--port", str(self.port), "--dir", self.directory, "--appendonly", "yes"]
-        settings += ["--save", "", "--repl-diskless-sync", "no"]
+        settings += ["--appendfsync", "always", "--save", "", "--repl-diskless-sync", "no"]
         self.process = subprocess.Popen(["redis-server", *settings, *options], stdout=subprocess.DEVNULL)
         eventually(self._answers)
 
