@@ -65,6 +65,7 @@ extension BridgeSession {
             "jobs": .integer(Int64(erasure.jobs)), "schedules": .integer(Int64(erasure.schedules)),
             "facts": .integer(Int64(erasure.facts)), "active": .array(erasure.active.map(JSONValue.string)),
             "missing_libraries": .array(erasure.missingLibraries.map(JSONValue.string)),
+            "unrewritten": .object(erasure.unrewritten.mapValues(JSONValue.string)),
             "cancelled": .object(erasure.cancelled.mapValues { JSONValue.texts($0) }),
         ]
     }

@@ -58,7 +58,7 @@ import HoldfastWorkflows
 // - `run.fork`. Fields: `run`, `at`, `copy` (its id), `say`, `secrets`. Reply: the copy's id.
 // - `run.delete`. Fields: `run`. Reply: whether there was one.
 // - `run.erase`. Fields: `thread` or `context`; `memory`, `patience`, `force`. Reply: counts, `active`, `cancelled`,
-//   `missing_libraries`; `wrong_state` if it has kept a run with unfinished work.
+//   `missing_libraries`, `unrewritten`; `wrong_state` if it has kept a run with unfinished work.
 // - `run.unfinished`. Fields: `run`, or none for all. Reply: runs with `id`, `name`, `ended`, `exists` and `work`.
 // - `run.dismiss`. Fields: `run`. Reply: whether it had unfinished work.
 // - `run.count`. Fields: the conditions of `run.find`. Reply: their number.

@@ -77,7 +77,14 @@ struct AgentErase: AsyncParsableCommand {
             "runs \(erasure.runs), threads \(erasure.threads), jobs \(erasure.jobs), schedules \(erasure.schedules), "
             + "facts \(erasure.facts)"
         let nothing: String = "nothing was erased, because nothing matches: 'holdfast agent list' shows the runs"
-        try output.done(erasure == Erasure() ? nothing : "erased: \(counts)", erasure)
+        var empty = Erasure()
+        empty.unrewritten = erasure.unrewritten
+        try output.done(erasure == empty ? nothing : "erased: \(counts)", erasure)
+        for (server, reason) in erasure.unrewritten.sorted(by: <) {
+            try Output.error.line(
+                ("holdfast: the append-only file of \(server) may still have the data (\(reason)): "
+                    + "let its administrator run BGREWRITEAOF").visible)
+        }
         for directory in erasure.missingLibraries {
             try Output.error.line(
                 "holdfast: workers have old facts in \(directory): repeat this on their machine".visible)

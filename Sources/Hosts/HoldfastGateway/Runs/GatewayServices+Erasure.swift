@@ -61,6 +61,10 @@ extension Erasure {
                 "type": "object", "description": "The runs that were cancelled, each with a list of the steps to undo.",
             ],
             "kept": ["type": "object", "description": "The runs that were not erased, each with what it owes."],
+            "unrewritten": [
+                "type": "object",
+                "description": "The servers whose append-only files may still have the data, each with the reason.",
+            ],
             "missingLibraries": [
                 "type": "array", "items": ["type": "string"],
                 "description":

@@ -54,6 +54,7 @@ extension AgentRuns {
         }
         facts.formUnion(try await StoredFacts(client: client, keys: keys).erase(owner, namespaces: namespaces))
         erasure.facts = facts.count
+        try await rewriteFiles(after: &erasure)
         return erasure
     }
 }

@@ -7,7 +7,8 @@ extension AgentRuns {
     /// and schedules. A thread's name also means the threads that frameworks know by it. `HoldfastDocuments` has a form
     /// of this function that also deletes facts.
     ///
-    /// Active runs are cancelled first, see ``cancel(_:reason:by:)``. It is safe to repeat the call.
+    /// Active runs are cancelled first, see ``cancel(_:reason:by:)``. At the end the store's servers rewrite their
+    /// append-only files; ``Erasure/unrewritten`` names those that have not. It is safe to repeat the call.
     ///
     /// A run with unfinished work is kept, and so is an active run that has yet to make an approved call, or to carry
     /// out what another run has committed. Let such a run end, or cancel or dismiss it, and erase again.
@@ -19,7 +20,8 @@ extension AgentRuns {
                 try await erase(owner, patience: patience, by: by)
             }
         }
-        let erasure = try await erase(owner, force: false, patience: patience, by: by)
+        var erasure = try await erase(owner, force: false, patience: patience, by: by)
+        try await rewriteFiles(after: &erasure)
         if let complaint = erasure.complaint { throw RunError.wrongState(complaint) }
         return erasure
     }
@@ -37,6 +39,12 @@ extension AgentRuns {
         }
         try await store.partitions.inTurn { part throws(RunError) in try await part.settleTombstones() }
         return erasure
+    }
+
+    /// Ends an erasure. It does so even if nothing was left to delete, because an earlier call may have failed here.
+    package func rewriteFiles(after erasure: inout Erasure) async throws(RunError) {
+        guard erasure.active.isEmpty else { return }
+        do { erasure.unrewritten = try await client.rewriteAppendOnlyFiles() } catch { throw .store(error) }
     }
 
     /// The runs that an erasure would delete, cancel first, or keep. This changes nothing.

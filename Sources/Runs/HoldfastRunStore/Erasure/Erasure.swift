@@ -73,6 +73,9 @@ public struct Erasure: Sendable, Hashable, Codable {
     /// The runs that had not ended and were cancelled, each with the names of the steps that it had to undo.
     public var cancelled: [String: [String]] = [:]
 
+    /// The servers of the store whose append-only files may still have the erased data, each with the reason.
+    public var unrewritten: [String: String] = [:]
+
     /// The runs that were not erased, each with what it owes in words. Nil if there are none.
     package var kept: [String: [String]]?
 

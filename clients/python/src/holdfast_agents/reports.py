@@ -189,6 +189,8 @@ class Erasure:
     """Folders on other machines that have facts of an earlier release. Repeat the call there."""
     cancelled: dict[str, list[str]] = field(default_factory=dict)
     """The runs that had not ended and were cancelled, each with the names of the steps that it had to undo."""
+    unrewritten: dict[str, str] = field(default_factory=dict)
+    """The servers whose append-only files may still have the data, each with the reason. Run `BGREWRITEAOF` there."""
 
     @classmethod
     def _read(cls, fields: dict[str, Any]) -> Erasure:
