@@ -2,7 +2,7 @@
 #
 #   docker compose up --build --detach
 #   docker compose up --detach --scale worker=8
-#   docker compose logs gateway                 # has the token for http://127.0.0.1:7700
+#   docker compose exec gateway cat tokens/admin    # the token for http://127.0.0.1:7700
 #
 # The chat example, at http://127.0.0.1:8000:
 #
@@ -11,10 +11,11 @@
 # With the profile `failover` the store has two replicas and three Sentinels, and starts empty
 # (docs/operate/store-and-failover.md):
 #
-#   export STORE_URL='redis+sentinel://sentinel-1,sentinel-2,sentinel-3/holdfast?replicas=1'
+#   export STORE_URL='redis+sentinel://sentinel-1,sentinel-2,sentinel-3/holdfast'
 #   docker compose --profile failover up --build --detach
 #
 # Only the gateway and the chat are published, and only for this machine. The others share a network of their own.
+# The first start generates the password of the servers and the token of the gateway, and no log shows them.
 # The settings are those of `holdfast cluster up`; a test compares the two.
 
 x-redis: &redis
@@ -24,10 +25,12 @@ x-redis: &redis
   stop_grace_period: 30s
   healthcheck:
     # PONG, and not the error of a server that still loads its data.
-    test: ["CMD-SHELL", "[ \"$$(redis-cli ping)\" = PONG ]"]
+    test: ["CMD-SHELL", "[ \"$$(REDISCLI_AUTH=$$(cat /secrets/password) redis-cli ping)\" = PONG ]"]
     interval: 5s
     timeout: 3s
     retries: 12
+  depends_on:
+    secrets: { condition: service_completed_successfully }
 
 # A lock node keeps what it promised: every write is on the disk before it is answered, and nothing is evicted.
 x-node: &node
@@ -47,9 +50,8 @@ x-node: &node
     # Proves after a restart that the data are the node's own. A replica of it must not have this name.
     - --syslog-ident
     - holdfast-node
-    # No password; the network of this file is the wall.
-    - --protected-mode
-    - "no"
+    - --include
+    - /secrets/redis.conf
 
 # A server of the replicated store. The Sentinels write its role into its file, so the file is made only once. Docker
 # can restart a primary before they notice, and its replicas then copy it: so it syncs every write.
@@ -62,11 +64,11 @@ x-replicated: &replicated
     - >-
       [ -s redis.conf ] || {
       printf '%s\n' 'appendonly yes' 'appendfsync always' 'save ""' 'maxmemory-policy noeviction'
-      'stream-node-max-bytes 512' 'hash-max-ziplist-value 512' 'repl-diskless-sync-delay 0' 'protected-mode no'
+      'stream-node-max-bytes 512' 'hash-max-ziplist-value 512' 'repl-diskless-sync-delay 0'
       "replica-announce-ip $$HOSTNAME";
       [ "$$HOSTNAME" = replicated-1 ] || echo 'replicaof replicated-1 6379';
       } >redis.conf;
-      exec docker-entrypoint.sh redis-server redis.conf
+      exec docker-entrypoint.sh redis-server redis.conf --include /secrets/redis.conf
 
 x-sentinel: &sentinel
   <<: *redis
@@ -81,9 +83,12 @@ x-sentinel: &sentinel
       printf 'sentinel %s\n' 'resolve-hostnames yes' 'announce-hostnames yes' "announce-ip $$HOSTNAME"
       'monitor holdfast replicated-1 6379 2' 'down-after-milliseconds holdfast 2000' 'failover-timeout holdfast 6000'
       >sentinel.conf;
-      exec docker-entrypoint.sh redis-server sentinel.conf --sentinel
+      grep -q auth-pass sentinel.conf || echo "sentinel auth-pass holdfast $$(cat /secrets/password)" >>sentinel.conf;
+      exec docker-entrypoint.sh redis-server sentinel.conf --include /secrets/redis.conf --sentinel
   healthcheck:
-    test: ["CMD-SHELL", "redis-cli -p 26379 sentinel ckquorum holdfast | grep -q ^OK"]
+    test:
+      - CMD-SHELL
+      - REDISCLI_AUTH=$$(cat /secrets/password) redis-cli -p 26379 sentinel ckquorum holdfast | grep -q ^OK
     interval: 5s
     timeout: 3s
     retries: 12
@@ -93,23 +98,35 @@ x-sentinel: &sentinel
     replicated-3: { condition: service_healthy }
 
 services:
+  # Generates the password, once. The containers have different users, and only root can open a volume on the host.
+  secrets:
+    image: redis:7.2-bookworm
+    entrypoint: ["sh", "-ec"]
+    command:
+      - >-
+        cd /secrets;
+        [ -s password ] || { od -An -N32 -tx1 /dev/urandom | tr -d ' \n' >new; sync new; mv new password; };
+        printf '%s %s\n' requirepass "$$(cat password)" masterauth "$$(cat password)" >new;
+        mv new redis.conf
+    volumes: ["secrets:/secrets"]
+
   node-1:
     <<: *node
-    volumes: ["node-1:/data"]
+    volumes: ["node-1:/data", "secrets:/secrets:ro"]
   node-2:
     <<: *node
-    volumes: ["node-2:/data"]
+    volumes: ["node-2:/data", "secrets:/secrets:ro"]
   node-3:
     <<: *node
-    volumes: ["node-3:/data"]
+    volumes: ["node-3:/data", "secrets:/secrets:ro"]
   node-4:
     <<: *node
-    volumes: ["node-4:/data"]
+    volumes: ["node-4:/data", "secrets:/secrets:ro"]
   node-5:
     <<: *node
-    volumes: ["node-5:/data"]
+    volumes: ["node-5:/data", "secrets:/secrets:ro"]
 
-  # Jobs and resources; the disk is at most a second behind.
+  # Jobs, runs and resources.
   store-1:
     <<: *redis
     command:
@@ -117,7 +134,7 @@ services:
       - --appendonly
       - "yes"
       - --appendfsync
-      - everysec
+      - always
       - --no-appendfsync-on-rewrite
       - "no"
       - --save
@@ -128,34 +145,34 @@ services:
       - "512"
       - --hash-max-ziplist-value
       - "512"
-      - --protected-mode
-      - "no"
-    volumes: ["store-1:/data"]
+      - --include
+      - /secrets/redis.conf
+    volumes: ["store-1:/data", "secrets:/secrets:ro"]
 
   replicated-1:
     <<: *replicated
     hostname: replicated-1
-    volumes: ["replicated-1:/data"]
+    volumes: ["replicated-1:/data", "secrets:/secrets:ro"]
   replicated-2:
     <<: *replicated
     hostname: replicated-2
-    volumes: ["replicated-2:/data"]
+    volumes: ["replicated-2:/data", "secrets:/secrets:ro"]
   replicated-3:
     <<: *replicated
     hostname: replicated-3
-    volumes: ["replicated-3:/data"]
+    volumes: ["replicated-3:/data", "secrets:/secrets:ro"]
   sentinel-1:
     <<: *sentinel
     hostname: sentinel-1
-    volumes: ["sentinel-1:/data"]
+    volumes: ["sentinel-1:/data", "secrets:/secrets:ro"]
   sentinel-2:
     <<: *sentinel
     hostname: sentinel-2
-    volumes: ["sentinel-2:/data"]
+    volumes: ["sentinel-2:/data", "secrets:/secrets:ro"]
   sentinel-3:
     <<: *sentinel
     hostname: sentinel-3
-    volumes: ["sentinel-3:/data"]
+    volumes: ["sentinel-3:/data", "secrets:/secrets:ro"]
 
   # Makes the nodes a lock cluster, once; afterwards it finds nothing to do. It also builds the image for the others.
   locks:
@@ -164,9 +181,13 @@ services:
     command: ["cluster", "init"]
     init: true
     restart: on-failure
+    volumes: ["secrets:/secrets:ro"]
     environment: &servers
       HOLDFAST_NODES: "redis://node-1:6379,redis://node-2:6379,redis://node-3:6379,redis://node-4:6379,redis://node-5:6379"
       HOLDFAST_STORE: "${STORE_URL:-redis://store-1:6379}"
+      HOLDFAST_NODES_PASSWORD_FILE: /secrets/password
+      HOLDFAST_STORE_PASSWORD_FILE: /secrets/password
+      HOLDFAST_SENTINEL_PASSWORD_FILE: /secrets/password
     depends_on:
       node-1: { condition: service_healthy }
       node-2: { condition: service_healthy }
@@ -183,25 +204,27 @@ services:
     restart: unless-stopped
     # Running jobs may finish.
     stop_grace_period: 60s
+    volumes: ["secrets:/secrets:ro"]
     environment: *servers
     depends_on:
       locks: { condition: service_completed_successfully }
       store-1: { condition: service_healthy }
 
-  # The first start makes a token that allows everything, and writes it to the log. The file keeps only its digest.
+  # The first start makes a token that allows everything, and saves it as tokens/admin.
   gateway:
     image: holdfast
     pull_policy: never
     entrypoint: ["sh", "-c"]
     command:
       - >-
-        [ -s tokens/file ] ||
-        holdfast serve token admin --file tokens/file --scope read --scope run --scope approve --scope operate;
+        [ -s tokens/file ] || (umask 077;
+        holdfast serve token admin --file tokens/file --scope read --scope run --scope approve --scope operate
+        >tokens/admin);
         exec holdfast serve --host 0.0.0.0 --tokens tokens/file
     init: true
     restart: unless-stopped
     ports: ["127.0.0.1:7700:7700"]
-    volumes: ["tokens:/home/holdfast/tokens"]
+    volumes: ["tokens:/home/holdfast/tokens", "secrets:/secrets:ro"]
     environment: *servers
     depends_on:
       locks: { condition: service_completed_successfully }
@@ -216,7 +239,7 @@ services:
     # Running steps may finish.
     stop_grace_period: 60s
     ports: ["127.0.0.1:8000:8000"]
-    volumes: ["bank:/home/holdfast/bank"]
+    volumes: ["bank:/home/holdfast/bank", "secrets:/secrets:ro"]
     environment:
       <<: *servers
       CHAT_MODEL: "${CHAT_MODEL:-}"
@@ -227,6 +250,7 @@ services:
 
 volumes:
   bank:
+  secrets:
   tokens:
   node-1:
   node-2:

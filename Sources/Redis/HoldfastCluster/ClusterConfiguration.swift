@@ -21,7 +21,8 @@ public struct ClusterConfiguration: Sendable, Hashable {
     /// When a lock node syncs its writes to disk. With any value but `always`, a node can forget its promises after a
     /// power failure.
     public var nodeFsync: AppendFsync = .always
-    public var storeFsync: AppendFsync = .everySecond
+    /// When a store syncs its writes to disk. With any value but `always`, its URL accepts a power failure.
+    public var storeFsync: AppendFsync = .always
     /// Additional settings, by member name (`node-1`, `store-1`). They override the standard ones.
     public var extraSettings: [String: [ServerSetting]] = [:]
     /// Additional environment variables, by member name.
@@ -30,6 +31,9 @@ public struct ClusterConfiguration: Sendable, Hashable {
     public var startTimeout: Duration = .seconds(30)
     /// Whether this is an ``EmbeddedCluster``.
     var isOnDemand: Bool = false
+    /// Whether the servers only serve one test or benchmark. Only those have no password, because they must also serve
+    /// clients of other libraries, which get nothing but a port.
+    package var isThrowAway: Bool = false
 
     public init(nodes: Int = 5, stores: Int = 1, directory: String) {
         self.nodes = nodes
@@ -68,7 +72,7 @@ public struct ClusterConfiguration: Sendable, Hashable {
     var hasSentinels: Bool { replicas > 0 && shards == 0 }
 
     /// The members by name and role, nodes first.
-    var members: [(name: String, role: MemberRole)] {
+    package var members: [(name: String, role: MemberRole)] {
         (0..<nodes).map { ("node-\($0 + 1)", .lockNode) }
             + (0..<(stores + replicas) * max(1, shards)).map { ("store-\($0 + 1)", .store) }
             + (0..<(hasSentinels ? ReplicatedStore.sentinels : 0)).map { ("sentinel-\($0 + 1)", .sentinel) }

@@ -76,7 +76,7 @@ extension ClusterMember {
             state.starts += 1
         }
         noteChange()
-        let readiness = await Readiness.await(process, port: port, patience: plan.startTimeout, runtime: runtime)
+        let readiness = await Readiness.await(process, at: configuration, patience: plan.startTimeout, runtime: runtime)
         if readiness != .ready {
             await process.terminate(grace: .zero, runtime: runtime)
             state.withLock { $0.process = nil }
@@ -89,6 +89,8 @@ extension ClusterMember {
         do {
             try FileManager.default.createDirectory(
                 atPath: dataDirectory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+            // The configuration file has the password, and a Sentinel writes it anew with the usual permissions.
+            try FileManager.default.setAttributes([.posixPermissions: 0o700], ofItemAtPath: directory)
         } catch {
             throw .directory(path: dataDirectory, reason: "it cannot be created")
         }
@@ -102,8 +104,8 @@ extension ClusterMember {
         if role == .lockNode { own.append(ServerSetting.name(try uniqueName())) }
         let lines =
             ["# \(name), written by holdfast at every start"]
-            + (plan.settings + own + state.withLock { $0.settings }).map(\.line)
-            + (plan.replication?.lines(for: role, port: port) ?? []) + [""]
+            + (plan.access.settings + plan.settings + own + state.withLock { $0.settings }).map(\.line)
+            + (plan.replication?.lines(for: role, port: port, password: plan.access.password) ?? []) + [""]
         do {
             try Data(lines.joined(separator: "\n").utf8)
                 .write(to: URL(filePath: directory + "/redis.conf"), options: .atomic)

@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastProcess
+package import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
 
@@ -16,6 +17,7 @@ public final class ClusterMember: Sendable {
         var environment: [String: String]
         var lifetime: ClusterLifetime
         var startTimeout: Duration
+        var access: LocalAccess
         /// Nil if the store has no replicas.
         var replication: ReplicatedStore?
     }
@@ -57,8 +59,16 @@ public final class ClusterMember: Sendable {
 
     public var port: Int { state.withLock { $0.port } }
 
-    /// The URL for clients.
-    public var url: String { "redis://127.0.0.1:\(port)" }
+    /// The URL for clients, with the cluster's password.
+    public var url: String { plan.access.url(ports: [port]) }
+
+    /// The settings of a connection to this very server, without a commit barrier.
+    package var configuration: RedisConfiguration {
+        var configuration = RedisConfiguration(address: address)
+        configuration.password = plan.access.password
+        configuration.replicas = 0
+        return configuration
+    }
 
     /// The path of the log, which covers all starts.
     public var logPath: String { directory + "/redis.log" }

@@ -27,6 +27,10 @@ struct ClusterState: Codable, Equatable {
     var isOnDemand: Bool?
     /// Nil unless the servers are ``ServerBinary/bundled``, or their data needs such a server.
     var hasBundledServer: Bool?
+    /// Nil for throw-away servers, and for a cluster that a release before 0.9.0 has started last.
+    var password: String?
+
+    var access: LocalAccess { LocalAccess(password: password, storeFsync: storeFsync) }
 
     /// The numbers of servers and their fsync settings.
     func configuration(directory: String) -> ClusterConfiguration {
@@ -34,7 +38,9 @@ struct ClusterState: Codable, Equatable {
         let replicas: Int = shards != nil || members.contains { $0.role == .sentinel } ? servers - 1 : 0
         var configuration: ClusterConfiguration = ClusterConfiguration(
             nodes: members.count { $0.role == .lockNode }, stores: servers - replicas, directory: directory)
-        (configuration.replicas, configuration.nodeFsync, configuration.storeFsync) = (replicas, nodeFsync, storeFsync)
+        (configuration.replicas, configuration.nodeFsync) = (replicas, nodeFsync)
+        // A state without a password does not tell whether its user has chosen `everysec`, or only got it by default.
+        if password != nil { configuration.storeFsync = storeFsync }
         (configuration.shards, configuration.partitions) = (shards ?? 0, partitions ?? 1)
         return configuration
     }
@@ -75,7 +81,7 @@ struct ClusterState: Codable, Equatable {
     private static func isOfAnother(_ process: ProcessIdentity, than directory: String) -> Bool {
         let home: String = "/proc/\(process.pid)/cwd/../.."
         var (its, ours): (stat, stat) = (stat(), stat())
-        guard access(path(in: home), F_OK) == 0, stat(home, &its) == 0, stat(directory, &ours) == 0 else {
+        guard Glibc.access(path(in: home), F_OK) == 0, stat(home, &its) == 0, stat(directory, &ours) == 0 else {
             return false
         }
         return (its.st_dev, its.st_ino) != (ours.st_dev, ours.st_ino)

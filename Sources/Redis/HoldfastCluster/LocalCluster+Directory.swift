@@ -11,12 +11,12 @@ extension LocalCluster {
         let members = state.members.map { member in
             let alive = member.process.flatMap { $0.isAlive ? $0 : nil }
             return MemberStatus(
-                name: member.name, role: member.role, url: "redis://127.0.0.1:\(member.port)", port: member.port,
+                name: member.name, role: member.role, url: state.access.url(ports: [member.port]), port: member.port,
                 pid: alive?.pid, state: alive.map { $0.isStopped ? .paused : .running } ?? .down)
         }
         return ClusterStatus(
             directory: directory, lifetime: state.lifetime, members: members, shards: state.shards,
-            partitions: state.partitions)
+            partitions: state.partitions, access: state.access)
     }
 
     /// The numbers of servers and their fsync settings with which the cluster in a directory was last started; nil if
@@ -38,24 +38,37 @@ extension LocalCluster {
         let lock = try DirectoryLock(directory: directory)
         // Read again: a starter may have finished while we waited for nothing.
         guard var state = try ClusterState.load(from: directory) else { throw .noCluster(path: directory) }
-        var running: [(name: String, role: MemberRole, process: ProcessIdentity)] = []
-        for member in state.members {
-            let recorded = member.process.flatMap { $0.isAlive ? $0 : nil }
-            if let process = recorded ?? ClusterMember.unrecorded(in: "\(directory)/\(member.name)") {
-                running.append((member.name, member.role, process))
-            }
-        }
+        let running = state.runningProcesses(in: directory)
+        await terminate(running, of: state, grace: grace, runtime: runtime)
+        for index in state.members.indices { state.members[index].process = nil }
+        try state.save(to: directory)
+        withExtendedLifetime(lock) {}
+        return state.members.map(\.name).filter { running[$0] != nil }
+    }
+
+    static func terminate(
+        _ running: [String: ProcessIdentity], of state: ClusterState, grace: Duration, runtime: any Runtime
+    ) async {
         // The Sentinels first, so that they begin no failover.
         for isSentinel in [true, false] {
             await withTaskGroup { group in
-                for (_, role, process) in running where (role == .sentinel) == isSentinel {
+                for member in state.members where (member.role == .sentinel) == isSentinel {
+                    guard let process = running[member.name] else { continue }
                     group.addTask { await process.terminate(grace: grace, runtime: runtime) }
                 }
             }
         }
-        for index in state.members.indices { state.members[index].process = nil }
-        try state.save(to: directory)
-        withExtendedLifetime(lock) {}
-        return running.map(\.name)
+    }
+}
+
+extension ClusterState {
+    /// The processes of the members that run, by name.
+    func runningProcesses(in directory: String) -> [String: ProcessIdentity] {
+        var found: [String: ProcessIdentity] = [:]
+        for member in members {
+            let recorded = member.process.flatMap { $0.isAlive ? $0 : nil }
+            found[member.name] = recorded ?? ClusterMember.unrecorded(in: "\(directory)/\(member.name)")
+        }
+        return found
     }
 }

@@ -123,8 +123,10 @@ extension LocalCluster {
     private func migrate(
         _ most: Int, from source: Shard, to target: Shard, replacing: Bool = false
     ) async throws(RedisError) {
-        let head: [RedisArgument] =
-            ["127.0.0.1", RedisArgument(target.member.port), "", 0, 10_000] + (replacing ? ["REPLACE"] : []) + ["KEYS"]
+        var head: [RedisArgument] = ["127.0.0.1", RedisArgument(target.member.port), "", 0, 10_000]
+        if replacing { head.append("REPLACE") }
+        if let password = access.password { head += ["AUTH", RedisArgument(password)] }
+        head.append("KEYS")
         var left: Int = most
         while left > 0 {
             let list: RedisCommand = RedisCommand(

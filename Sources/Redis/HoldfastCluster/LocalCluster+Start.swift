@@ -25,7 +25,15 @@ extension LocalCluster {
         holding lock: DirectoryLock, runtime: any Runtime
     ) async throws(ClusterError) -> LocalCluster {
         let earlier = try ClusterState.load(from: directory)
-        let found = try findRunning(earlier, in: directory, for: configuration, lifetime: lifetime)
+        var found = try findRunning(earlier, in: directory, for: configuration, lifetime: lifetime)
+        let access = LocalAccess(
+            password: earlier?.password ?? (configuration.isThrowAway ? nil : runtime.randomHex(bytes: 16)),
+            storeFsync: configuration.storeFsync)
+        if let earlier, earlier.password != access.password {
+            // Servers that run without the password start again with it.
+            await terminate(found, of: earlier, grace: configuration.startTimeout, runtime: runtime)
+            found = [:]
+        }
 
         var places: [ClusterState.Member] = []
         var ports: Set<Int> = Set(earlier?.members.map(\.port) ?? [])
@@ -54,12 +62,12 @@ extension LocalCluster {
                 plan: ClusterMember.Plan(
                     binary: binary, settings: configuration.settings(of: place.name, role: place.role),
                     environment: configuration.environment[place.name] ?? [:], lifetime: lifetime,
-                    startTimeout: configuration.startTimeout, replication: replication),
+                    startTimeout: configuration.startTimeout, access: access, replication: replication),
                 runtime: runtime)
         }
         let cluster = LocalCluster(
             directory: directory, lifetime: lifetime, members: members, adopted: found.keys.sorted(),
-            configuration: configuration, lock: lock, runtime: runtime)
+            configuration: configuration, access: access, lock: lock, runtime: runtime)
         try await cluster.startMissing()
         if lifetime == .detached { cluster.release() }
         return cluster
@@ -151,11 +159,7 @@ extension LocalCluster {
         lifetime: ClusterLifetime
     ) throws(ClusterError) -> [String: ProcessIdentity] {
         guard let earlier else { return [:] }
-        var found: [String: ProcessIdentity] = [:]
-        for member in earlier.members {
-            let recorded = member.process.flatMap { $0.isAlive ? $0 : nil }
-            found[member.name] = recorded ?? ClusterMember.unrecorded(in: "\(directory)/\(member.name)")
-        }
+        let found = earlier.runningProcesses(in: directory)
         let had: ClusterConfiguration = earlier.configuration(directory: directory)
         guard had.nodes == configuration.nodes, had.stores == configuration.stores else {
             let (nodes, stores) = (had.nodes == 1 ? "node" : "nodes", had.stores == 1 ? "store" : "stores")
@@ -174,6 +178,7 @@ extension LocalCluster {
         }
         if found.isEmpty { return found }
         guard lifetime == .detached, earlier.lifetime == .detached else { throw .running(path: directory) }
+        if earlier.password == nil, !configuration.isThrowAway { return found }
         guard earlier.nodeFsync == configuration.nodeFsync, earlier.storeFsync == configuration.storeFsync else {
             throw .differs(
                 path: directory,

@@ -12,6 +12,7 @@ public final class LocalCluster: Sendable {
     public let adopted: [String]
 
     let configuration: ClusterConfiguration
+    let access: LocalAccess
     let runtime: any Runtime
     private let lock: Mutex<DirectoryLock?>
     /// Writers of the state file take turns.
@@ -19,13 +20,14 @@ public final class LocalCluster: Sendable {
 
     init(
         directory: String, lifetime: ClusterLifetime, members: [ClusterMember], adopted: [String],
-        configuration: ClusterConfiguration, lock: DirectoryLock, runtime: any Runtime
+        configuration: ClusterConfiguration, access: LocalAccess, lock: DirectoryLock, runtime: any Runtime
     ) {
         self.directory = directory
         self.lifetime = lifetime
         self.members = members
         self.adopted = adopted
         self.configuration = configuration
+        self.access = access
         self.lock = Mutex(lock)
         self.runtime = runtime
     }
@@ -43,7 +45,7 @@ public final class LocalCluster: Sendable {
     public var status: ClusterStatus {
         ClusterStatus(
             directory: directory, lifetime: lifetime, members: members.map(\.status), shards: shards,
-            partitions: partitions)
+            partitions: partitions, access: access)
     }
 
     /// Stops all servers after they have saved their data, and releases the directory. It can be called repeatedly.
@@ -74,7 +76,7 @@ public final class LocalCluster: Sendable {
                         name: member.name, role: member.role, port: state.port, process: state.process?.identity)
                 }
             }, shards: shards, partitions: partitions, isOnDemand: configuration.isOnDemand ? true : nil,
-            hasBundledServer: isValkeys ? true : nil)
+            hasBundledServer: isValkeys ? true : nil, password: access.password)
         try recording.withLock { _ throws(ClusterError) in try state.save(to: directory) }
     }
 }

@@ -25,6 +25,7 @@ public struct ClusterStatus: Sendable, Hashable, Codable {
     public var shards: Int?
     /// The number of partitions; nil unless there are several.
     public var partitions: Int?
+    var access: LocalAccess
 
     public var isAllRunning: Bool { members.allSatisfy { $0.state == .running } }
 
@@ -37,11 +38,11 @@ public struct ClusterStatus: Sendable, Hashable, Codable {
     /// nodes.
     public var storeURLs: [String] {
         let ports: [Int] = members.filter { $0.role == .store }.map(\.port)
-        if let shards {
-            return [ShardedStore.url(ports: ports, hasReplicas: ports.count > shards, partitions: partitions)]
+        if shards != nil {
+            return [ShardedStore.url(ports: ports, partitions: partitions, access)]
         }
         let sentinels: [Int] = members.filter { $0.role == .sentinel }.map(\.port)
-        guard sentinels.isEmpty else { return [ReplicatedStore.url(sentinelPorts: sentinels)] }
-        return members.filter { $0.role == .store }.map(\.url)
+        guard sentinels.isEmpty else { return [ReplicatedStore.url(sentinelPorts: sentinels, access)] }
+        return members.filter { $0.role == .store }.map { access.storeURL($0.url) }
     }
 }

@@ -13,13 +13,13 @@ enum Readiness: Sendable, Equatable {
 
     /// Waits for the first of: it answers PING, it ends, the time is over.
     static func await(
-        _ server: ServerProcess, port: Int, patience: Duration, runtime: any Runtime
+        _ server: ServerProcess, at place: RedisConfiguration, patience: Duration, runtime: any Runtime
     ) async -> Readiness {
         await withTaskGroup(of: Readiness.self) { group in
             group.addTask {
                 do { return .ended(try await server.waitForEnd()) } catch { return .cancelled }
             }
-            group.addTask { await answer(port: port, pid: server.pid, patience: patience, runtime: runtime) }
+            group.addTask { await answer(at: place, pid: server.pid, patience: patience, runtime: runtime) }
             let first = await group.next() ?? .cancelled
             group.cancelAll()
             return first
@@ -27,9 +27,9 @@ enum Readiness: Sendable, Equatable {
     }
 
     private static func answer(
-        port: Int, pid: Int32, patience: Duration, runtime: any Runtime
+        at place: RedisConfiguration, pid: Int32, patience: Duration, runtime: any Runtime
     ) async -> Readiness {
-        var configuration = RedisConfiguration(address: .tcp(host: "127.0.0.1", port: port))
+        var configuration = place
         configuration.firstBackoff = .milliseconds(5)
         configuration.maximumBackoff = .milliseconds(50)
         let client = RedisClient(configuration, runtime: runtime)

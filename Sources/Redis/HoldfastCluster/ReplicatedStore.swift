@@ -17,13 +17,15 @@ struct ReplicatedStore: Sendable {
     let firstPrimary: Int
     let failureTimeout: Duration
 
-    /// The URL for clients. One replica must confirm, so that work goes on while any one server is missing.
-    static func url(sentinelPorts: [Int]) -> String {
-        "redis+sentinel://\(sentinelPorts.map { "127.0.0.1:\($0)" }.joined(separator: ","))/\(name)?replicas=1"
+    /// The URL for clients.
+    static func url(sentinelPorts: [Int], _ access: LocalAccess) -> String {
+        access.storeURL(
+            access.url("redis+sentinel", ports: sentinelPorts) + "/\(name)",
+            options: access.password.map { ["sentinel_password=\($0)"] } ?? [])
     }
 
     /// The lines of a member's configuration file that give it its role.
-    func lines(for role: MemberRole, port: Int) -> [String] {
+    func lines(for role: MemberRole, port: Int, password: String?) -> [String] {
         let record: SentinelRecord = SentinelRecord(directory: directory)
         let primary: Int = record.primary.flatMap { storePorts.contains($0) ? $0 : nil } ?? firstPrimary
         switch role {
@@ -46,7 +48,8 @@ struct ReplicatedStore: Sendable {
                 // It may have voted in this epoch before it was stopped, and must not vote again.
                 "leader-epoch \(name) \(record.currentEpoch)",
             ]
-            return (own + replicas + others).map { "sentinel \($0)" }
+            let credentials: [String] = password.map { ["auth-pass \(name) \($0)"] } ?? []
+            return (own + credentials + replicas + others).map { "sentinel \($0)" }
         }
     }
 

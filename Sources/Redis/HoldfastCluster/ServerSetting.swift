@@ -21,9 +21,8 @@ public struct ServerSetting: Sendable, Hashable, Codable {
     /// A name for a lock node.
     static func name(_ name: String) -> ServerSetting { ServerSetting("syslog-ident", "holdfast-\(name)") }
 
-    /// The settings of every store. They are the same as for lock nodes, but the disk may lag by a second, and records
-    /// are stored compactly.
-    public static func store(fsync: AppendFsync = .everySecond) -> [ServerSetting] { durable(fsync) + compact }
+    /// The settings of every store. They are the same as for lock nodes, and records are stored compactly.
+    public static func store(fsync: AppendFsync = .always) -> [ServerSetting] { durable(fsync) + compact }
 
     /// Of a finished job a record and its result stay, hundreds of bytes each. By default Redis gives a stream room for
     /// 4 KiB at once, and each field of a hash memory of its own as soon as one is longer than 64 bytes: 6 KB a job

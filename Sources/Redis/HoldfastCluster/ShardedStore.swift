@@ -19,10 +19,9 @@ enum ShardedStore {
         ]
     }
 
-    /// One replica must confirm, so that work goes on while any one server is missing.
-    static func url(ports: [Int], hasReplicas: Bool, partitions: Int?) -> String {
-        let nodes: String = ports.prefix(3).map { "127.0.0.1:\($0)" }.joined(separator: ",")
-        let options: [String] = (partitions.map { ["partitions=\($0)"] } ?? []) + (hasReplicas ? ["replicas=1"] : [])
-        return "redis+cluster://\(nodes)\(options.isEmpty ? "" : "?")\(options.joined(separator: "&"))"
+    static func url(ports: [Int], partitions: Int?, _ access: LocalAccess) -> String {
+        access.storeURL(
+            access.url("redis+cluster", ports: Array(ports.prefix(3))),
+            options: partitions.map { ["partitions=\($0)"] } ?? [])
     }
 }

@@ -14,7 +14,7 @@ import Testing
             }
             do {
                 _ = try await holdfast("cluster up --nodes 0")
-                #expect(try await holdfast("cluster status").output.contains("can lose the last seconds"))
+                #expect(try await holdfast("cluster status").output.contains("survives a crash or a power failure"))
                 _ = try await holdfast("enqueue default f --id early")
                 let up = try await holdfast("cluster up --replicas 2")
                 #expect(up.status == .exited(0) && up.output.contains("redis+sentinel://"), "\(up)")

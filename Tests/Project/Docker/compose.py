@@ -69,7 +69,8 @@ class Service:
         variables |= self.definition.get("environment", {})
         assignments = [f"{name}={value}" for name, value in variables.items()]
         namespaces = ["nsenter", f"--net=/run/netns/{self.name}", "unshare", "--pid", "--mount-proc", "--kill-child"]
-        run = ["buildah", "run", f"--volume={self.hosts}:/etc/hosts:ro", self.container]
+        volumes = [f"--volume={self.hosts}:/etc/hosts:ro", f"--volume={self.hosts.with_name('secrets')}:/secrets"]
+        run = ["buildah", "run", *volumes, self.container]
         return [*namespaces, *run, "env", *assignments, *command]
 
     def meets(self, condition):
@@ -95,6 +96,7 @@ def up(profiles, variables, folder, stack):
     output("ip", "address", "add", "192.0.2.1/24", "dev", "compose")
     definitions = read_services(variables)
     addresses = {name: f"192.0.2.{number}" for number, name in enumerate(definitions, 2)}
+    (folder / "secrets").mkdir()
     hosts = folder / "hosts"
     hosts.write_text("127.0.0.1 localhost\n" + "".join(f"{address} {name}\n" for name, address in addresses.items()))
     services = {}

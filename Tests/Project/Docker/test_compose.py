@@ -2,14 +2,13 @@
 
 import http.client
 import json
-import re
 import uuid
 from contextlib import ExitStack, closing
 
 import pytest
 from compose import PATIENCE, eventually, output, up
 
-SENTINELS = "redis+sentinel://sentinel-1,sentinel-2,sentinel-3/holdfast?replicas=1"
+SENTINELS = "redis+sentinel://sentinel-1,sentinel-2,sentinel-3/holdfast"
 
 
 def ask(service, path, method="GET", body=None, token=""):
@@ -42,10 +41,11 @@ def test_the_worker_runs_a_job(services):
     assert "4711" in output(*command)
 
 
-def test_the_token_in_the_log_opens_the_gateway(services):
+def test_the_saved_token_opens_the_gateway_and_is_not_logged(services):
     gateway = services["gateway"]
     assert eventually(lambda: ask(gateway, "/v1/runs"))[0] == 401
-    token = re.search(r"^\S{32,}$", gateway.log.read_text(), re.MULTILINE)[0]
+    token = output(*gateway.inside("cat", "tokens/admin"))
+    assert token not in gateway.log.read_text()
     assert ask(gateway, "/v1/runs", token=token)[0] == 200
 
 

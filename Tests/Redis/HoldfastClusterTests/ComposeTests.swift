@@ -26,15 +26,19 @@ struct ComposeTests {
 
     private static let redis = ClusterConfiguration(directory: "/x").members.map(\.name)
 
+    private static let secrets = "secrets:/secrets:ro"
+
     /// What a server of the file is started with.
     private func expectedCommand(_ role: MemberRole) -> [String] {
         let settings = role == .lockNode ? ServerSetting.lockNode() : ServerSetting.store()
-        return ["redis-server"] + settings.flatMap { ["--\($0.name)", $0.value] } + ["--protected-mode", "no"]
+        return ["redis-server"] + settings.flatMap { ["--\($0.name)", $0.value] } + [
+            "--include", "/secrets/redis.conf",
+        ]
     }
 
     @Test func hasTheMembersOfADefaultCluster() {
         let standard = services.filter { $0.value["profiles"] == nil }
-        #expect(Set(standard.keys) == Set(Self.redis + ["locks", "worker", "gateway"]))
+        #expect(Set(standard.keys) == Set(Self.redis + ["secrets", "locks", "worker", "gateway"]))
     }
 
     @Test func oneServiceBuildsEachImage() throws {
@@ -55,7 +59,7 @@ struct ComposeTests {
         for name in (1...3).map({ "\(kind)-\($0)" }) {
             let service = try #require(services[name])
             #expect(service["profiles"] as? [String] == ["failover"] && service["hostname"] as? String == name)
-            #expect(service["volumes"] as? [String] == ["\(name):/data"] && volumes.keys.contains(name))
+            #expect(service["volumes"] as? [String] == ["\(name):/data", Self.secrets] && volumes.keys.contains(name))
         }
     }
 
@@ -64,7 +68,7 @@ struct ComposeTests {
         let service = try #require(services[name])
         let role: MemberRole = name.hasPrefix("node") ? .lockNode : .store
         #expect(service["command"] as? [String] == expectedCommand(role))
-        #expect(service["volumes"] as? [String] == ["\(name):/data"], "a volume of its own")
+        #expect(service["volumes"] as? [String] == ["\(name):/data", Self.secrets], "a volume of its own")
         #expect(volumes.keys.contains(name))
         #expect(service["ports"] == nil, "nothing is published")
         let check = try #require(service["healthcheck"] as? [String: Any])
@@ -88,6 +92,7 @@ struct ComposeTests {
         #expect(gateway["ports"] as? [String] == ["127.0.0.1:7700:7700"])
         #expect(services.values.count { $0["ports"] != nil && $0["profiles"] == nil } == 1)
         let command = try #require((gateway["command"] as? [String])?.first)
+        #expect(command.contains(">tokens/admin"), "the token stays out of the log")
         #expect(command.hasSuffix("exec holdfast serve --host 0.0.0.0 --tokens tokens/file"))
     }
 
@@ -106,18 +111,26 @@ struct ComposeTests {
         defer { directory.remove() }
         let port = try FreePort.choose(avoiding: [], runtime: LiveRuntime())
         let place = ["--port", "\(port)", "--dir", directory.path, "--bind", "127.0.0.1"]
-        var command = Command(try ServerBinary.find(), expectedCommand(role).dropFirst() + place)
+        let generator = try #require((services["secrets"]?["command"] as? [String])?.first)
+        let script = generator.replacing("$$", with: "$").replacing("/secrets", with: directory.path)
+        #expect(try await ChildProcess.start(Command("sh", ["-ec", script])).wait().isSuccess)
+        let password = try String(contentsOfFile: directory.path + "/password", encoding: .utf8)
+        #expect(password.count == 64)
+        let settings = expectedCommand(role).dropFirst().map { $0.replacing("/secrets", with: directory.path) }
+        var command = Command(try ServerBinary.find(), settings + place)
         command.output = .null
         let child = try await ChildProcess.start(command)
+        let url = "redis://:\(password)@127.0.0.1:\(port)?socket_connect_timeout=60&socket_timeout=60"
+        let configuration = try RedisConfiguration(url: url)
         let readiness = await Readiness.await(
-            .child(child), port: port, patience: .seconds(30), runtime: LiveRuntime())
+            .child(child), at: configuration, patience: .seconds(30), runtime: LiveRuntime())
         #expect(readiness == .ready)
-        let url = "redis://127.0.0.1:\(port)?socket_connect_timeout=60&socket_timeout=60"
-        let client = RedisClient(try RedisConfiguration(url: url))
+        let client = RedisClient(configuration)
         for setting in role == .lockNode ? ServerSetting.lockNode() : ServerSetting.store() {
             let reply = try await client.send(RedisCommand("CONFIG", "GET", RedisArgument(setting.name)))
             #expect(reply.array?.last?.text == setting.value, "\(setting.name)")
         }
+        #expect(await StoreDiagnosis.examine(configuration).problems == [])
         await client.close(grace: .zero)
         await child.terminate(grace: .seconds(5))
     }

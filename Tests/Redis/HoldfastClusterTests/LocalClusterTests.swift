@@ -41,7 +41,7 @@ struct LocalClusterTests {
                 #expect(role.array?.first?.text == "master")
             }
             let fsync = try await send(RedisCommand("CONFIG", "GET", "appendfsync"), to: cluster.stores[0])
-            #expect(fsync.array?.last?.text == "everysec")
+            #expect(fsync.array?.last?.text == "always")
         }
     }
 

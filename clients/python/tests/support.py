@@ -85,18 +85,22 @@ def holdfast(*arguments):
 
 
 def store_url():
-    return "redis://" + json.loads(holdfast("cluster", "status", "--json"))["store"]["server"]
+    return json.loads(holdfast("cluster", "status", "--json"))["stores"][0]
 
 
 def store(*command):
     """Send a command to the store, and return its reply."""
-    return json.loads(subprocess.check_output(["redis-cli", "-u", store_url(), "--json", *command], timeout=PATIENCE))
+    words = ["redis-cli", "--no-auth-warning", "-u", store_url(), "--json", *command]
+    return json.loads(subprocess.check_output(words, timeout=PATIENCE))
 
 
 def expire_on_nodes(directory, *keys):
     """Do on each lock node of a local cluster what the expiry of these Redis keys does."""
-    for server in json.loads((Path(directory) / "cluster.json").read_text())["members"]:
+    cluster = json.loads((Path(directory) / "cluster.json").read_text())
+    for server in cluster["members"]:
         with socket.create_connection(("127.0.0.1", server["port"]), PATIENCE) as link:
+            link.sendall(f"AUTH {cluster['password']}\r\n".encode())
+            assert link.recv(100).startswith(b"+")
             link.sendall(f"DEL {' '.join(keys)}\r\n".encode())
             assert link.recv(100).startswith(b":")
 

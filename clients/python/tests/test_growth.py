@@ -40,7 +40,7 @@ async def child(run, number: int) -> int:
 def own():
     with hf.LocalCluster(nodes=1) as local, hf.Client(directory=local.directory) as client:
         status = json.loads(holdfast("cluster", "status", "--dir", local.directory, "--json"))
-        store = redis.Redis.from_url("redis://" + status["store"]["server"])
+        store = redis.Redis.from_url(status["stores"][0])
         with store, worker(account, parent, child, client=client, keep_in_memory=3600):
             yield client, store
 

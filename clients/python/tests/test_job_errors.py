@@ -33,7 +33,7 @@ def summary(event):
 
 def test_sentry_gets_the_event_that_it_gets_under_rqs_worker(queue, worker, launch, redis, effects):
     place = redis.connection_pool.connection_kwargs
-    url = f"redis://{place['host']}:{place['port']}"
+    url = f"redis://:{place['password']}@{place['host']}:{place['port']}"
     theirs = queue.enqueue("shop.tasks.fail", retry=Retry(2))
     options = ["--burst", "--url", url, "--serializer", "json", "--config", "shop.watched"]
     launch(sys.executable, "-m", "rq.cli", "worker", queue.name, *options).communicate(timeout=PATIENCE)

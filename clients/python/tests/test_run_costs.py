@@ -52,7 +52,7 @@ def echoes(run, count: int, lock: str | None = None) -> None:
 def own():
     with hf.LocalCluster(nodes=1) as local, hf.Client(directory=local.directory) as client:
         status = json.loads(holdfast("cluster", "status", "--dir", local.directory, "--json"))
-        with redis.Redis.from_url("redis://" + status["store"]["server"]) as store:
+        with redis.Redis.from_url(status["stores"][0]) as store:
             steps.run(1, client=client)
             yield client, store
 
@@ -146,8 +146,7 @@ def alone():
     with hf.LocalCluster(nodes=0) as local, hf.Client(directory=local.directory) as client:
         status = json.loads(holdfast("cluster", "status", "--dir", local.directory, "--json"))
         with redis.Redis.from_url(status["stores"][0]) as store:
-            # The store then writes each command to its file before it answers, and never shrinks the file.
-            store.config_set("appendfsync", "no")
+            # The store then never shrinks its file.
             store.config_set("auto-aof-rewrite-percentage", 0)
             echoes.run(2, "order", client=client)
             yield client, store
@@ -174,7 +173,7 @@ def test_scripts_commands_written_bytes_and_calls_stay_within_their_budgets(alon
 
 def test_an_idle_worker_and_gateway_send_six_shards_at_most_a_hundred_commands_a_second(launch, tmp_path):
     status = json.loads(holdfast("cluster", "up", "--nodes", "1", "--shards", "6", "--dir", tmp_path, "--json"))
-    shards = [redis.Redis(port=member["port"]) for member in status["members"] if member["role"] == "store"]
+    shards = [redis.Redis.from_url(member["url"]) for member in status["members"] if member["role"] == "store"]
 
     def commands():
         return sum(shard.info("stats")["total_commands_processed"] for shard in shards)

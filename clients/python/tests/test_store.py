@@ -44,14 +44,18 @@ def servers():
 
 @pytest.fixture
 def admins(servers):
-    """Connections to the store and the lock node, which stay authenticated when the passwords change."""
+    """Connections to the store and the lock node, which stay authenticated when the passwords change.
+
+    The servers begin without passwords, so that each test can give them its own.
+    """
     with (
         Redis.from_url(servers.store, single_connection_client=True) as store,
         Redis.from_url(servers.node, single_connection_client=True) as node,
     ):
-        yield store, node
         for admin in (store, node):
             admin.config_set("requirepass", "")
+        servers.store, servers.node = (f"redis://{url.partition('@')[2]}" for url in (servers.store, servers.node))
+        yield store, node
 
 
 def health(url, path="/health"):

@@ -35,7 +35,7 @@ struct BenchAgents: AsyncParsableCommand {
     var steps: Preference<Int> = Preference(default: 500)
 
     @Option(help: "When the store syncs its writes to disk.")
-    var fsync: Preference<AppendFsync> = Preference(default: .always)
+    var fsync: AppendFsync = .always
 
     @Option(help: ArgumentHelp("Give the store so many replicas, and wait for one at each write.", valueName: "count"))
     var replicas: Int = 0
@@ -61,7 +61,6 @@ struct BenchAgents: AsyncParsableCommand {
 
     private var stepCount: Int { steps.or(nil) }
     private var nodeCount: Int { nodes.or(wholeRuns ? 5 : nil) }
-    private var storeFsync: AppendFsync { fsync.or(wholeRuns ? .everySecond : nil) }
 
     func validate() throws {
         guard (50...1000).contains(stepCount) else { throw ValidationError("--steps must be 50 to 1000.") }
@@ -75,7 +74,7 @@ struct BenchAgents: AsyncParsableCommand {
     }
 
     private func description(of work: String) -> String {
-        var parts: [String] = [work, "fsync \(storeFsync.rawValue)"]
+        var parts: [String] = [work, "fsync \(fsync.rawValue)"]
         if replicas > 0 { parts.append(replicas.counted("replica")) }
         if nodeCount > 0 { parts.append(nodeCount.counted("lock node")) }
         return (parts + common.distance).joined(separator: ", ")
@@ -121,7 +120,7 @@ struct BenchAgents: AsyncParsableCommand {
     ) async throws {
         let session: BenchSession = try BenchSession(subject, loads: loads, common, output)
         try BenchSession.reportUnusedStore("use 'holdfast bench capacity runs'")
-        try await withTemporaryCluster(nodes: nodeCount, replicas: replicas, storeFsync: storeFsync) { cluster in
+        try await withTemporaryCluster(nodes: nodeCount, replicas: replicas, storeFsync: fsync) { cluster in
             if nodeCount > 0 { _ = try await LockCluster.initialize(LockClusterConfiguration(urls: cluster.nodeURLs)) }
             let servers = try BenchServers(cluster).behind(delay: common.delay.duration)
             try await servers.withLinks { links in

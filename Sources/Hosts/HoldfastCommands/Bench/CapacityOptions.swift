@@ -67,7 +67,7 @@ struct CapacityOptions: ParsableArguments {
         if isGiven { return try await search(on: givenServers(store: store, nodes: nodes != nil)) }
         try await withTemporaryCluster(
             nodes: nodes == nil ? 0 : BenchLocks.ownNodes, stores: store ? 1 : 0, nodeFsync: fsync ?? .always,
-            storeFsync: fsync ?? .everySecond
+            storeFsync: fsync ?? .always
         ) { cluster in
             if nodes != nil { _ = try await LockCluster.initialize(LockClusterConfiguration(urls: cluster.nodeURLs)) }
             try await search(on: BenchServers(cluster))

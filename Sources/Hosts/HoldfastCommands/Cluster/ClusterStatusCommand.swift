@@ -50,7 +50,8 @@ struct ClusterStatusCommand: AsyncParsableCommand {
     private func examineStore(of status: ClusterStatus) async throws -> StoreDiagnosis? {
         let stores: [MemberStatus] = status.members.filter { $0.role == .store && $0.state == .running }
         let isOfMany: Bool = status.hasReplicas || status.shards != nil
-        guard let url = status.storeURLs.first, url == stores.first?.url || !stores.isEmpty && isOfMany else {
+        guard let url = status.storeURLs.first, let running = stores.first, isOfMany || url.hasPrefix(running.url)
+        else {
             return nil
         }
         return await StoreDiagnosis.examine(try RedisConfiguration(url: url))

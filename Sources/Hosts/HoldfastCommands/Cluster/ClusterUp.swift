@@ -9,6 +9,8 @@ struct ClusterUp: AsyncParsableCommand {
             A directory that has a cluster gets the same cluster again, with its data and ports. Options that are not \
             given then stay as they were. If the cluster is already running, only servers that are down are started.
 
+            The servers get a password, which is part of the URLs that the command prints.
+
             An odd number of lock nodes is best: of four, one may fail, no more than of three. With --nodes 0 \
             the store is its own lock node.
 
@@ -45,8 +47,8 @@ struct ClusterUp: AsyncParsableCommand {
         help: "When a lock node syncs its writes to disk. Only 'always' survives a power failure.")
     var nodeFsync = Preference(default: AppendFsync.always)
 
-    @Option(help: "When a store syncs its writes to disk.")
-    var storeFsync = Preference(default: AppendFsync.everySecond)
+    @Option(help: "When a store syncs its writes to disk. Any other value than 'always' accepts a power failure.")
+    var storeFsync = Preference(default: AppendFsync.always)
 
     @OptionGroup var output: OutputOptions
 

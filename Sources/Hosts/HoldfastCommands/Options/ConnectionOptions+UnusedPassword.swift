@@ -10,7 +10,7 @@ extension ConnectionOptions {
         let option: String = "--\(password.servers)-password-\(password.file == nil ? "command" : "file")"
         let reason: String =
             areLocal
-            ? "the local cluster has no password: name your servers with --\(password.servers)"
+            ? "the local cluster has its own password: name your servers with --\(password.servers)"
             : "the URL has a password: remove that one"
         try? Output.error.line("holdfast: \(option) is not used, because \(reason)")
     }

@@ -39,7 +39,9 @@ public struct RaceServers: Sendable {
         let stores: Int = testRedis == nil ? 2 : 1
         return try await withTemporaryCluster(nodes: 1, stores: stores, nodeFsync: .never, storeFsync: .never) { own in
             _ = try await LockCluster.initialize(try LockClusterConfiguration(urls: own.nodeURLs))
-            for (role, url) in zip([ServerRole.lockNode, .store, .redis], own.nodeURLs + own.storeURLs) {
+            // The application's own client would not know the options of a store's URL.
+            let urls = own.nodeURLs + [own.storeURLs[0]] + own.stores.dropFirst().map(\.url)
+            for (role, url) in zip([ServerRole.lockNode, .store, .redis], urls) {
                 servers.append(try Upstream(role, url: url))
             }
             guard testPostgres == nil, TemporaryPostgres.isInstalled else {

@@ -86,7 +86,7 @@ package struct EmbeddedKeeper {
         // The store is its own lock node, as in the smallest production set-up. Clusters of 0.2.0 keep their node.
         let nodes: Int = state?.members.count { $0.role == .lockNode } ?? 0
         var configuration: ClusterConfiguration = ClusterConfiguration(nodes: nodes, stores: 1, directory: directory)
-        (configuration.storeFsync, configuration.isOnDemand) = (.always, true)
+        configuration.isOnDemand = true
         return try await LocalCluster.start(
             configuration, lifetime: .detached, binary: try ServerBinary.find(for: state), in: directory, holding: lock,
             runtime: runtime)
@@ -95,8 +95,7 @@ package struct EmbeddedKeeper {
     /// Programs that were given the servers' URLs, such as RQ's workers, take no file lock.
     private func hasOtherClients(_ members: [ClusterMember]) async -> Bool {
         for member in members {
-            let address: RedisAddress = .tcp(host: "127.0.0.1", port: member.port)
-            let client: RedisClient = RedisClient(RedisConfiguration(address: address), runtime: runtime)
+            let client: RedisClient = RedisClient(member.configuration, runtime: runtime)
             let list: String? = try? await client.send(RedisCommand("CLIENT", "LIST")).text
             await client.close(grace: .zero)
             if (list ?? "").split(whereSeparator: \.isNewline).count > 1 { return true }

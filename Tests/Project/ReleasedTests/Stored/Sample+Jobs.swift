@@ -63,7 +63,7 @@ extension Sample {
     private func loseWorker() async throws {
         for id in ["stopped", "left"] { try await enqueue(id, "holdfast.sleep", 3600.0, in: "long", .timeout(nil)) }
         var command = Command(BuiltModules.holdfast)
-        command.arguments = ["worker", "long", "--lease", "1h", "--json", "--store", "redis://\(store.server)"]
+        command.arguments = ["worker", "long", "--lease", "1h", "--json"] + storeOption
         command.output = .pipe
         let worker = try await ChildProcess.start(command)
         defer { worker.signal(.kill) }

@@ -38,7 +38,10 @@ struct Sample: Sendable {
     var storeOption: [String] { ["--store", storeURL] }
 
     var nodesOption: [String] {
-        ["--nodes", locks.configuration.nodes.map { "redis://\($0.address)" }.joined(separator: ",")]
+        [
+            "--nodes",
+            locks.configuration.nodes.map { "redis://:\($0.password ?? "")@\($0.address)" }.joined(separator: ","),
+        ]
     }
 
     /// Makes one with the present code. Its servers are stopped afterwards.

@@ -110,7 +110,7 @@ class Holder:
         self.listeners = [socket.create_server(("127.0.0.1", 0)) for _ in range(2)]
         ports = [listener.getsockname()[1] for listener in self.listeners]
         self.variables = {
-            "HOLDFAST_STORE": f"redis://127.0.0.1:{ports[0]}",
+            "HOLDFAST_STORE": f"{both.store_url.rpartition(':')[0]}:{ports[0]}",
             "HOLDFAST_ARCHIVE": f"postgresql://postgres@127.0.0.1:{ports[1]}/{both.database}?sslmode=disable",
         }
         store = (socket.AF_INET, ("127.0.0.1", int(both.store_url.rpartition(":")[2])))

@@ -208,8 +208,8 @@ def test_a_command_that_is_retried_after_its_run_takes_no_lock(bank, nodes):
 @pytest.mark.parametrize("place", [0, 2])
 def test_nodes_past_the_proxy_give_no_verdict(bank, place):
     with hf.LocalCluster(nodes=3) as cluster:
-        members = json.loads(Path(cluster.directory, "cluster.json").read_text())["members"]
-        nodes = [redis.Redis("127.0.0.1", member["port"]) for member in members[:3]]
+        state = json.loads(Path(cluster.directory, "cluster.json").read_text())
+        nodes = [redis.Redis("127.0.0.1", node["port"], password=state["password"]) for node in state["members"][:3]]
         nodes[place] = bank.redis
         with pytest.raises(RaceUndecided, match=r"nodes that the search cannot see.*lock_nodes\(5\)"):
             bank.search(with_quorum(bank.redis, nodes, lambda grants, _: grants >= 2))

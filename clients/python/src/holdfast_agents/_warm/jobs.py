@@ -15,7 +15,7 @@ import traceback
 import zlib
 from collections.abc import Callable, Iterator
 from typing import Any, NoReturn
-from urllib.parse import unquote, urlsplit
+from urllib.parse import parse_qsl, unquote, urlsplit
 
 import redis
 import rq.job
@@ -139,7 +139,10 @@ class Jobs:
             return redis.Redis.from_url(f"{url.scheme}://{place}{url.path}", **user)
         hosts = [urlsplit(f"//{host}") for host in place.split(",")]
         name, _, database = url.path.strip("/").partition("/")
-        sentinels: Any = redis.Sentinel([(host.hostname, host.port or 26379) for host in hosts])  # type: ignore[no-untyped-call]
+        addresses = [(host.hostname, host.port or 26379) for host in hosts]
+        options = dict(parse_qsl(url.query.replace("+", "%2B")))
+        login = {part: options.get(f"sentinel_{part}") for part in ("username", "password")}
+        sentinels: Any = redis.Sentinel(addresses, sentinel_kwargs=login)  # type: ignore[no-untyped-call]
         primary: redis.Redis = sentinels.master_for(unquote(name), db=int(database or 0), ssl=is_secure, **user)
         return primary
 
