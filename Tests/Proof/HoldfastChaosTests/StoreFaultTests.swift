@@ -41,6 +41,15 @@ import Testing
         #expect(try await isFound(.barrierOff, in: "store-jobs", .lag, by: JobCheck.guarantee))
     }
 
+    @Test func noJobIsLostInAPowerFailure() async throws {
+        let result = try await run("store-power", keeping: [.powerFailure])
+        #expect(result.verdict == .valid, "\(result.judgements.filter { $0.verdict != .valid })")
+    }
+
+    @Test func withoutSyncsAPowerFailureLosesJobs() async throws {
+        #expect(try await isFound(.fsyncOff, in: "store-power", .powerFailure, by: JobCheck.guarantee))
+    }
+
     @Test(arguments: [
         ("{fault: lag, on: store, every: 1s}", "needs replicas"),
         ("{fault: reshard, on: store, every: 1s}", "shards: 3"),

@@ -10,6 +10,7 @@ struct FaultTools: Sendable {
     var aimer: Aimer?
     var clocks: Clocks?
     var disks: Disks?
+    var syncLog: SyncLog?
     var kernel: KernelNetwork?
     var inventory: NodeInventory?
 

@@ -5,8 +5,7 @@ import HoldfastRedis
 extension Injector {
     /// Nil when it does not answer, or with an error.
     func ask(_ node: ClusterMember, _ command: RedisCommand) async -> RedisReply? {
-        guard let configuration = try? RedisConfiguration(url: node.url) else { return nil }
-        let client = RedisClient(configuration, runtime: runtime)
+        let client = RedisClient(node.configuration, runtime: runtime)
         let reply = try? await client.send(command.idempotent)
         await client.close()
         return reply

@@ -19,6 +19,8 @@ extension Injector {
         do {
             if kind.isOfShards {
                 try await reshard(entry, kind, from: primary, of: cluster, span: span)
+            } else if kind == .powerFailure {
+                try await failPower(entry, of: cluster, primary: primary, span: span)
             } else if !cluster.replicas.isEmpty {
                 try await failOver(entry, kind, primary, of: cluster, span: span, restart)
             } else if kind == .pause {
@@ -148,7 +150,7 @@ extension Injector {
 
     /// A new password keeps out only those who connect again.
     private func cutOff(_ primary: ClusterMember) async throws {
-        let client: RedisClient = RedisClient(try RedisConfiguration(url: primary.url), runtime: runtime)
+        let client: RedisClient = RedisClient(primary.configuration, runtime: runtime)
         try await client.send(RedisCommand("CONFIG", "SET", "requirepass", RedisArgument(runtime.randomHex(bytes: 8))))
         try await client.send(RedisCommand("CLIENT", "KILL", "TYPE", "slave"))
         let connections: String = try await client.send(RedisCommand("CLIENT", "LIST")).text ?? ""

@@ -63,11 +63,11 @@ public struct ChaosRun: Sendable {
             (configuration.replicas, configuration.shards) = (scenario.topology.replicas, scenario.topology.shards)
             configuration.partitions = scenario.topology.partitions
         }
-        // Otherwise a store that is killed may lose writes, and the application would be blamed for that.
-        if scenario.application != nil { configuration.storeFsync = .always }
+        configuration.isThrowAway = true
+        if options.mutant == .fsyncOff { configuration.storeFsync = .never }
         if scenario.topology.nodes == 0, scenario.workload.kind != .jobs, scenario.topology.replicas == 0 {
-            // A managed server has no CONFIG, so nothing proves that it has kept its data.
-            configuration.extraSettings["store-1"] = [ServerSetting("rename-command CONFIG", "")]
+            // Like a managed server it has no name, so nothing proves that it has kept its data.
+            configuration.extraSettings["store-1"] = [ServerSetting("syslog-ident", "redis")]
         }
         let tools = try await prepare(&configuration, in: directory)
         do {
@@ -115,6 +115,7 @@ public struct ChaosRun: Sendable {
                 tools.inventory?.equip(&configuration)
             }
         }
+        if kinds.contains(.powerFailure) { tools.syncLog = try await SyncLog.equip(&configuration, in: directory) }
         if kinds.contains(where: \.isOfKernel) { tools.kernel = await KernelNetwork.prepare() }
         return tools
     }

@@ -49,6 +49,8 @@ public struct FaultSpec: Sendable, Hashable {
         case cutOff = "cut-off"
         /// A Sentinel or a replica is told to replace the store's primary, which lives on.
         case failover
+        /// All servers of the store are killed, and lose what they have not synced to disk.
+        case powerFailure = "power-failure"
         /// The store's partition moves to another shard, and rests halfway.
         case reshard
         /// A move of the store's partition stops halfway, and is taken back as by `redis-cli --cluster fix`.

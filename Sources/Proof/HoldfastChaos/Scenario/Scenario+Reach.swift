@@ -62,7 +62,7 @@ extension Workload.Kind {
         case .twoStepClaim: self == .jobs
         case .ownerOff, .answerOff, .witnessOff: self == .agents
         case .versionOff, .claimOff, .readsOff: self == .races
-        case .barrierOff, .barrierWriteOff, .splitCheckOff: true
+        case .barrierOff, .barrierWriteOff, .fsyncOff, .splitCheckOff: true
         }
     }
 

@@ -153,6 +153,8 @@ public enum Mutant: String, Sendable, Hashable, Codable, CaseIterable {
     case barrierOff = "barrier-off"
     /// Clients wait for the replicas without a write of their own. Redis 7.0 and earlier hide this.
     case barrierWriteOff = "barrier-write-off"
+    /// The store does not sync its writes, and its URL accepts that.
+    case fsyncOff = "fsync-off"
     /// Clients do not learn that another shard has keys of a partition.
     case splitCheckOff = "split-check-off"
     /// Runs leave no marks on the lock nodes.

@@ -182,7 +182,9 @@ extension FaultSpec {
     }
 
     private func check(_ fields: FieldReader, _ topology: Scenario.Topology) throws(ChaosError) {
-        if target == .store || kind.isOfShards || kind.isOfReplicas { return try checkStore(fields, topology) }
+        if target == .store || kind == .powerFailure || kind.isOfShards || kind.isOfReplicas {
+            return try checkStore(fields, topology)
+        }
         if kind.isOfNetwork, target == .worker {
             throw fields.complaint(
                 "on", "\(kind.rawValue) strikes links: store, node, minority, majority, ring or a node")
@@ -211,10 +213,11 @@ extension FaultSpec {
 
     private func checkStore(_ fields: FieldReader, _ topology: Scenario.Topology) throws(ChaosError) {
         guard target == .store else { throw fields.complaint("on", "\(kind.rawValue) strikes the store") }
-        guard kind == .kill || kind == .pause || kind.isOfShards || kind.isOfReplicas || kind.isOfNetwork else {
+        guard [.kill, .pause, .powerFailure].contains(kind) || kind.isOfShards || kind.isOfReplicas || kind.isOfNetwork
+        else {
             throw fields.complaint(
                 "fault",
-                "the store's faults are kill, pause, lag, cut-off, failover, reshard, reshard-fix and "
+                "the store's faults are kill, pause, power-failure, lag, cut-off, failover, reshard, reshard-fix and "
                     + "reshard-failover, and those of links, such as delay and drop-replies")
         }
         if kind.isOfNetwork, topology.replicas + topology.shards > 0 {
@@ -225,7 +228,7 @@ extension FaultSpec {
             throw fields.complaint(
                 "fault", "\(kind.rawValue) needs a Redis Cluster: write 'shards: 3' into the topology")
         }
-        if topology.shards > 0, kind == .cutOff || !kind.isOfShards && topology.replicas == 0 {
+        if topology.shards > 0, kind == .cutOff || kind == .powerFailure || !kind.isOfShards && topology.replicas == 0 {
             throw fields.complaint(
                 "fault",
                 "a Redis Cluster has reshard and reshard-fix, and with replicas kill, pause, lag, failover and "
