@@ -34,7 +34,7 @@ public struct CommandJob: Sendable {
             throw PermanentFailure("\(Self.function) takes a command and its arguments")
         }
         var command = Command(program, Array(words.dropFirst()))
-        command.environment = .inheritBut(JobVariables.withheld, JobVariables.variables(context))
+        command.environment = WorkerSecrets.forProgram(adding: JobVariables.variables(context))
         let run = ProgramRun(
             command: command, input: [], output: .tail(limit: Self.outputBytes), killAfter: killAfter,
             guardian: guardian, runtime: context.runtime)

@@ -37,7 +37,7 @@ package struct ProgramCall: Sendable {
     /// - Throws: ``ProgramFailure`` for any other exit status; `ProcessError`; `CancellationError`.
     package func run(keywords: String, variables: [String: String]) async throws -> Ending {
         var command = Command(words[0], Array(words.dropFirst()))
-        command.environment = .inheritBut(JobVariables.withheld, variables)
+        command.environment = WorkerSecrets.forProgram(adding: variables)
         command.directory = directory
         let run = ProgramRun(
             command: command, input: Array(#"{"args": [], "kwargs": "#.utf8) + Array(keywords.utf8) + Array("}\n".utf8),

@@ -132,13 +132,20 @@ import Testing
     }
 
     /// Whoever may enqueue could print it, and read the result.
-    @Test func theWebhooksSecretIsNotInTheEnvironment() async throws {
-        setenv("HOLDFAST_WEBHOOK_SECRET", "whsec_c2VjcmV0", 1)
-        defer { unsetenv("HOLDFAST_WEBHOOK_SECRET") }
+    @Test(arguments: [
+        ("HOLDFAST_WEBHOOK_SECRET", "whsec_c2VjcmV0", "none"), ("HOLDFAST_ENCRYPTION_KEYS", "/keys", "none"),
+        ("HOLDFAST_STORE_PASSWORD_COMMAND", "vault", "none"), ("HOLDFAST_GATEWAY_TOKEN", "hf_1", "none"),
+        ("HOLDFAST_STORE", "redis://:s3cret@a", "withheld://"), ("HOLDFAST_STORE", "redis://a", "redis://a"),
+        ("HOLDFAST_ARCHIVE", "postgresql://a?password=s3cret", "withheld://"),
+    ])
+    func aProgramGetsOnlyTheSecretsThatArePassedToIt(_ name: String, _ value: String, _ seen: String) async throws {
+        setenv(name, value, 1)
+        defer { for name in [name, "HOLDFAST_PASS_ENV"] { unsetenv(name) } }
         try await withScene { scene in
-            let script = try scene.script("secret", #"echo "\"${HOLDFAST_WEBHOOK_SECRET-none} ${PATH:+path}\"""#)
-            let result = try await scene.run(script)
-            #expect(try result.value(as: String.self) == "none path")
+            let script = try scene.script("secret", #"echo "\"${\#(name)-none} ${PATH:+path}\"""#)
+            #expect(try await scene.run(script).value(as: String.self) == "\(seen) path")
+            setenv("HOLDFAST_PASS_ENV", "OTHER,\(name)", 1)
+            #expect(try await scene.run(script).value(as: String.self) == "\(value) path")
         }
     }
 

@@ -12,8 +12,7 @@ package enum PythonCommand {
         var variables: [String: String] = variables
         variables["HOLDFAST_PROGRAM"] = program
         var command: Command = Command(interpreter(beside: program), ["-m", "holdfast_agents._host"] + modules)
-        // Whoever may enqueue a job could print the secret.
-        command.environment = .inheritBut(["HOLDFAST_WEBHOOK_SECRET"], variables)
+        command.environment = WorkerSecrets.forPython(adding: variables)
         command.directory = directory
         (command.input, command.output, command.leavesTerminal) = (.pipe, .pipe, true)
         return command

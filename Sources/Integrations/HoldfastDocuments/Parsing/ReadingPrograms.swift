@@ -61,7 +61,7 @@ struct ReadingPrograms: Sendable {
             format, "--outdir", folder.path, path,
         ]
         var command: Command = Command(libreOffice, arguments)
-        command.environment = .inheritAnd(["TMPDIR": folder.path])
+        command.environment = WorkerSecrets.forProgram(adding: ["TMPDIR": folder.path])
         let report: [UInt8] = try await run(command, package: "libreoffice", limit: conversionLimit, runtime) {
             output in
             var report: [UInt8] = []
