@@ -3,6 +3,7 @@ import Foundation
 import HoldfastAgents
 import HoldfastProcess
 import Logging
+import Synchronization
 
 extension Logger.Level {
     /// As other programs write them too: `INFO`, `warn`.
@@ -37,6 +38,8 @@ extension HoldfastCommand {
             try await withInterruption {
                 let arguments = try GivenArguments.texts(GivenArguments.words)
                 var command = try parseAsRoot(GivenArguments.prepared(arguments))
+                let program = (command as? any ProgramRunner)?.program
+                ConnectionOptions.program.withLock { $0 = program }
                 // The bridge joins at its first request, so that its parent gets a failure as a reply.
                 if !(command is BridgeCommand), let connection = ConnectionOptions.find(in: command) {
                     if (command as? any LockNodeStarter)?.canStartNodes != true || connection.namesUsableNodes {

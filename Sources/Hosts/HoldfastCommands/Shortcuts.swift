@@ -35,11 +35,11 @@ struct DoctorCommand: AsyncParsableCommand {
 }
 
 /// `holdfast dashboard`
-struct DashboardCommand: AsyncParsableCommand {
+struct DashboardCommand: AsyncParsableCommand, ProgramRunner {
     static let configuration = CommandConfiguration(
         commandName: "dashboard", abstract: "Serve the web dashboard and the HTTP API, as 'holdfast serve' does.",
         discussion: """
-            Open the address that it prints in a browser. 'holdfast serve start --help' explains the options.
+            Open the link that it prints in a browser. 'holdfast serve start --help' explains the options.
 
             Examples:
               holdfast dashboard
@@ -47,6 +47,8 @@ struct DashboardCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var options: ServeOptions
+
+    var program: String? { options.agents }
 
     func run() async throws { try await options.run() }
 }

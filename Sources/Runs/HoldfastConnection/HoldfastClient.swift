@@ -26,6 +26,7 @@ public struct HoldfastClient: Sendable {
         let dir: String? = nil
         let archive: String? = nil
         let encryptionKeys: String? = nil
+        let program: String? = "/proc/self/exe"
         let storePassword: PasswordOrigin = PasswordOrigin(servers: "store")
         let nodesPassword: PasswordOrigin = PasswordOrigin(servers: "nodes")
 
@@ -36,8 +37,9 @@ public struct HoldfastClient: Sendable {
     }
 
     /// Connects to the servers that the `holdfast` commands would use in the same place: those of `HOLDFAST_STORE` and
-    /// `HOLDFAST_NODES`, or else the cluster in `HOLDFAST_DIR` or in the project's `.holdfast`. It also reads their
-    /// variables for passwords, the archive, encryption keys and the witness, and `RQ_KEY_PREFIX`.
+    /// `HOLDFAST_NODES`, or else the cluster in `HOLDFAST_DIR` or in the project's `.holdfast`, which is found from
+    /// the executable as well as from the working directory. It also reads their variables for passwords,
+    /// the archive, encryption keys and the witness, and `RQ_KEY_PREFIX`.
     /// - Parameters:
     ///   - store: The store's URL, in place of `HOLDFAST_STORE`.
     ///   - nodes: The lock nodes' URLs, in place of `HOLDFAST_NODES`.
@@ -66,10 +68,9 @@ public struct HoldfastClient: Sendable {
     }
 
     private static func joinEmbeddedCluster(_ settings: Settings) async throws -> EmbeddedCluster? {
-        let directory: String = settings.namedDirectory() ?? Settings.defaultDirectory
-        guard settings.namedDirectory() != nil || !settings.namesOtherServers(),
-            (try? EmbeddedCluster.isIn(directory)) == true, try EmbeddedSetting.idleTime() != nil
-        else { return nil }
+        guard settings.namedDirectory() != nil || !settings.namesOtherServers() else { return nil }
+        let directory: String = try settings.clusterDirectory()
+        guard (try? EmbeddedCluster.isIn(directory)) == true, try EmbeddedSetting.idleTime() != nil else { return nil }
         let program: String = GivenVariable.text("HOLDFAST_PROGRAM") ?? "holdfast"
         return try await EmbeddedCluster.join(directory) { Command(program, ["cluster", "keep", "--dir=\($0)"]) }
     }

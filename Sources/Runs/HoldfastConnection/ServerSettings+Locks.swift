@@ -55,7 +55,7 @@ extension ServerSettings {
         if hasOnlyStore { return false }
         if let url = storeURL(), namedDirectory() == nil {
             // The default directory may hold a cluster that has nothing to do with that store.
-            guard let local = try? LocalCluster.status(of: Self.defaultDirectory) else { return false }
+            guard let local = try? LocalCluster.status(of: clusterDirectory()) else { return false }
             return local.storeURLs.contains(url) && (try? nodeURLs()) != nil
         }
         let options: String = "\(spelling(of: "nodes")) or \(spelling(of: "store"))"

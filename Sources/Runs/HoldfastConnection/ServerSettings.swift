@@ -14,6 +14,8 @@ package protocol ServerSettings {
     var dir: String? { get }
     var archive: String? { get }
     var encryptionKeys: String? { get }
+    /// The file of the user's program, if there is one. Its project has the default cluster.
+    var program: String? { get }
     var storePassword: PasswordOrigin { get }
     var nodesPassword: PasswordOrigin { get }
 
@@ -21,15 +23,16 @@ package protocol ServerSettings {
     func spelling(of option: String) -> String
 
     /// Called if an option gives a password that none of its servers takes.
-    /// - Parameter areLocal: Whether they are the servers of a directory, which have no password.
+    /// - Parameter areLocal: Whether they are the servers of a directory, which have their own password.
     func reportUnused(_ password: PasswordOrigin, areLocal: Bool)
 }
 
-private let projectDirectory: String = ProjectDirectory.find(
-    from: FileManager.default.currentDirectoryPath, home: Environment.variable("HOME"))
-
 extension ServerSettings {
-    package static var defaultDirectory: String { projectDirectory }
+    /// The directory that an option or a variable names, or else that of the project.
+    package func clusterDirectory(variable: (String) -> String? = GivenVariable.text) throws(SettingsError) -> String {
+        if let named = namedDirectory(variable: variable) { return named }
+        return try ProjectDirectory.of(program: program)
+    }
 
     /// Tells a command's children that it has servers, which they may not know, so that they start no others.
     package static var parentVariable: String { "HOLDFAST_PARENT_HAS_SERVERS" }
@@ -64,7 +67,7 @@ extension ServerSettings {
     /// - Throws: ``SettingsError`` when the nodes are not given.
     package func nodeURLs(variable: (String) -> String? = GivenVariable.text) throws -> [String] {
         if let list = given(nodes, "HOLDFAST_NODES", variable) {
-            let urls = NodeList(list).urls
+            let urls = NodeList(try unlessWithheld(list, "HOLDFAST_NODES")).urls
             guard !urls.isEmpty, !urls.contains("") else {
                 throw SettingsError("the list of nodes has an empty entry; give url,url,…", isUsage: true)
             }
@@ -84,7 +87,7 @@ extension ServerSettings {
     package func storeConfiguration(variable: (String) -> String? = GivenVariable.text) throws -> RedisConfiguration {
         var server: RedisConfiguration = try RedisConfiguration(url: requiredStoreURL(variable: variable))
         server.archiveURL = given(archive.flatMap { $0.isEmpty ? nil : $0 }, "HOLDFAST_ARCHIVE", variable)
-        if let url = server.archiveURL, PostgresURL(url) == nil {
+        if let url = server.archiveURL, PostgresURL(try unlessWithheld(url, "HOLDFAST_ARCHIVE")) == nil {
             throw SettingsError("the archive's URL must begin with postgresql://", isUsage: true)
         }
         server.encryptionKeys = given(encryptionKeys.flatMap { $0.isEmpty ? nil : $0 }, KeySource.variable, variable)
@@ -97,7 +100,7 @@ extension ServerSettings {
 
     /// - Throws: ``SettingsError`` when the store is not given.
     package func requiredStoreURL(variable: (String) -> String? = GivenVariable.text) throws -> String {
-        if let url = storeURL(variable: variable) { return url }
+        if let url = storeURL(variable: variable) { return try unlessWithheld(url, "HOLDFAST_STORE") }
         guard let url = try runningCluster("store", option: spelling(of: "store"), variable).storeURLs.first else {
             throw SettingsError("the cluster has no store; give its URL with \(spelling(of: "store"))", isUsage: false)
         }
@@ -140,6 +143,13 @@ extension ServerSettings {
         return result
     }
 
+    private func unlessWithheld(_ url: String, _ name: String) throws(SettingsError) -> String {
+        guard url == WorkerSecrets.placeholder else { return url }
+        throw SettingsError(
+            "the worker has kept \(name) from this program, because it has a password. To pass it on, start the worker "
+                + "with \(WorkerSecrets.passVariable)=\(name)", isUsage: true)
+    }
+
     private func given(_ option: String?, _ name: String, _ variable: (String) -> String?) -> String? {
         if let option { return option }
         return variable(name).flatMap { $0.isEmpty ? nil : $0 }
@@ -148,7 +158,7 @@ extension ServerSettings {
     package func runningCluster(
         _ wanted: String, option: String, _ variable: (String) -> String?
     ) throws -> ClusterStatus {
-        let directory = namedDirectory(variable: variable) ?? Self.defaultDirectory
+        let directory = try clusterDirectory(variable: variable)
         if try EmbeddedCluster.isIn(directory) == true {
             guard namedDirectory(variable: variable) != nil || !namesOtherServers(variable: variable) else {
                 throw SettingsError(

@@ -125,9 +125,15 @@ import Testing
 
         try Self.file(effect: "pure").replacing("http: POST ${SHOP}/orders/{order}/refunds", with: "command: date")
             .replacing("effect: pure", with: "approve: always").write(toFile: file, atomically: true, encoding: .utf8)
+        let down = try await run()
+        #expect(down.status == .exited(69) && down.error.contains("is down; start it with"), "\(down.error)")
+        let cluster = try await LocalCluster.start(
+            ClusterConfiguration(nodes: 1, directory: folder.path + "/.holdfast"))
+        try await cluster.prepareLocks(isNew: true)
         let waiting = try await run()
         #expect(waiting.status == .exited(77))
-        #expect(waiting.error.contains("its servers have ended with this command"), "\(waiting.error)")
+        #expect(waiting.error.contains("use 'holdfast agent approve"), "\(waiting.error)")
+        await cluster.stop()
     }
 
     @Test(arguments: [

@@ -40,7 +40,6 @@ struct AgentResume: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try connection.requireServers()
         let renewed: [String: String] = try secrets.values()
         if !renewed.isEmpty { try await connection.withAgentRuns { try await $0.renew(renewed, of: id) } }
         if rewind {
@@ -51,7 +50,7 @@ struct AgentResume: AsyncParsableCommand {
             try await connection.withAgentRuns { try await $0.reopen(id, turns: turns, by: ConnectionOptions.person) }
             return try output.done("a worker resumes \(id)", ["run": id])
         }
-        let outcome = try await AgentServers(connection: connection, say: { _ in }).withHost { host in
+        let outcome = try await connection.withAgentHost { host in
             let runs = try host.witnessedRuns()
             guard let info = try await runs.info(id) else {
                 throw CommandFailure("there is no run \(id); 'holdfast agent list' shows the runs")
@@ -166,8 +165,7 @@ struct AgentFork: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        try connection.requireServers()
-        let outcome: AgentOutcome? = try await AgentServers(connection: connection, say: { _ in }).withHost { host in
+        let outcome: AgentOutcome? = try await connection.withAgentHost { host in
             let runs = try host.witnessedRuns()
             let host = detach ? host : try await host.serving(filesOf: id, agents, secrets: try secrets.values())
             let fork = try await runs.fork(id, at: at, saying: say)

@@ -1,12 +1,10 @@
 import ArgumentParser
-import Glibc
 import HoldfastAgentFiles
 import HoldfastAgents
 import HoldfastConnection
-import HoldfastProcess
 
 /// `holdfast agent run`
-struct AgentRun: AsyncParsableCommand {
+struct AgentRun: AsyncParsableCommand, ProgramRunner {
     static let configuration = CommandConfiguration(
         commandName: "run",
         abstract: "Run an agent: that of an agent file, or one that looks after a ledger of accounts.",
@@ -21,8 +19,8 @@ struct AgentRun: AsyncParsableCommand {
 
             The run is recorded in the store, step by step. The same request with the same --run-id continues the run \
             after an interruption, or shows its record if it has ended; nothing happens twice. If no servers are \
-            given, the command uses the embedded cluster in .holdfast, and starts it if necessary. It keeps its data, \
-            and stops when nobody has used it for five minutes. HOLDFAST_EMBEDDED=off forbids it.
+            given, the command uses the embedded cluster in the project's .holdfast, and starts it if necessary. It \
+            keeps its data, and stops when nobody has used it for five minutes. HOLDFAST_EMBEDDED=off forbids it.
 
             Exit status: 0 the run completed, 77 the run waits for a person's decision.
 
@@ -95,12 +93,8 @@ struct AgentRun: AsyncParsableCommand {
 
     /// The agent file; nil for the agent that looks after a ledger.
     var file: String? { words.count == 2 ? words[0] : nil }
+    var program: String? { file }
     var prompt: String { words.last ?? "" }
-
-    /// In a directory that is read-only, the run gets servers that end with it, unless they are forbidden.
-    private var usesEmbeddedCluster: Bool {
-        connection.defaultsToEmbeddedCluster && (access(".", W_OK) == 0 || (try? EmbeddedSetting.idleTime()) == nil)
-    }
 
     func validate() throws {
         try validateWords()
@@ -111,16 +105,11 @@ struct AgentRun: AsyncParsableCommand {
         if let stranger = approval.first(where: { !["accounts", "balance", "transfer"].contains($0) }) {
             throw ValidationError("There is no tool '\(stranger)': --approval takes accounts, balance or transfer.")
         }
-        if detach || !approval.isEmpty, !connection.names(somewhere: Environment.variable), !usesEmbeddedCluster {
-            throw ValidationError(
-                "\(detach ? "--detach" : "--approval") needs servers that keep running: start some with "
-                    + "'holdfast cluster up', or give --nodes and --store.")
-        }
     }
 
     func run() async throws {
         guard let outcome = try await execute(print: { try Output.standard.line($0) }) else { return }
-        try outcome.check(isKept: connection.names(somewhere: Environment.variable))
+        try outcome.check()
     }
 
     /// Executes the run and hands over every line as soon as it is known.
@@ -139,12 +128,9 @@ struct AgentRun: AsyncParsableCommand {
                 throw CommandFailure("\(GivenFile.name(path)): \(error)", code: .usage)
             }
         }
-        if usesEmbeddedCluster {
-            try await connection.joinEmbeddedCluster(creating: true)
-            connection.tellChildren()
-        }
+        try await connection.createDefaultCluster()
         let say: @Sendable (String) throws -> Void = { if !output.json && !output.quiet { try print($0) } }
-        return try await AgentServers(connection: connection, say: say).withHost { [order] host in
+        return try await connection.withAgentHost { [order] host in
             let host = host.serving(order.files)
             if order.files == nil { try await host.open(ledger: ledger, say: say) }
             let runs = try host.witnessedRuns()
@@ -162,9 +148,8 @@ struct AgentRun: AsyncParsableCommand {
                 try say("Another run of the thread must end first, on a worker or with 'holdfast agent resume'.")
             }
             var session = AgentSession(runs, run: started.id, output.runForm, print: print)
-            let isKept: Bool = connection.names(somewhere: Environment.variable)
-            let isAlone: Bool = !isKept || ConnectionOptions.usesEmbeddedCluster
-            if isKept { session.resumption = connection.resumption(of: started.id) }
+            let isAlone: Bool = ConnectionOptions.usesEmbeddedCluster
+            session.resumption = connection.resumption(of: started.id)
             if order.asksOthers, !isAlone {
                 try say("The agent may ask others, whose runs need a worker: holdfast worker agents --agents PATH")
             }

@@ -1,48 +1,20 @@
 import Glibc
 import HoldfastAgentFiles
 import HoldfastAgents
-import HoldfastCluster
 import HoldfastConnection
 import HoldfastHTTP
 import HoldfastJobs
 import HoldfastLocks
-import HoldfastProcess
 import HoldfastRedis
 
-/// Opens what agents of the command line need: the servers that the options name, or some that live as long as the
-/// command.
-struct AgentServers {
-    let connection: ConnectionOptions
-    /// Told what had to be made.
-    let say: (String) throws -> Void
-
+extension ConnectionOptions {
+    /// Runs `body` with what agents of the command line need.
     // The optimiser of Swift 6.3.1 crashes when it specialises this function.
     @_optimize(none)
-    func withHost<Value>(_ body: (AgentHost) async throws -> Value) async throws -> Value {
-        if connection.names(somewhere: Environment.variable) {
-            let nodes = try connection.lockConfiguration()
-            let store = try connection.storeConfiguration()
-            return try await withHost(nodes, store, try connection.transport(to: nodes.nodes + [store]), body)
-        }
-        return try await withTemporaryCluster { cluster in
-            try say("Started \(cluster.nodes.count) lock nodes and a store for this run.")
-            let nodes = try LockClusterConfiguration(urls: cluster.nodeURLs)
-            _ = try await LockCluster.initialize(nodes)
-            let store = try RedisConfiguration(url: cluster.storeURLs[0])
-            return try await withHost(nodes, store, NIOTransport()) { host in
-                var host: AgentHost = host
-                host.library.isStoreTemporary = true
-                return try await body(host)
-            }
-        }
-    }
-
-    // The optimiser of Swift 6.3.1 crashes when it specialises this function.
-    @_optimize(none)
-    private func withHost<Value>(
-        _ nodes: LockClusterConfiguration, _ store: RedisConfiguration, _ transport: NIOTransport,
-        _ body: (AgentHost) async throws -> Value
-    ) async throws -> Value {
+    func withAgentHost<Value>(_ body: (AgentHost) async throws -> Value) async throws -> Value {
+        let nodes = try lockConfiguration()
+        let store = try storeConfiguration()
+        let transport = try transport(to: nodes.nodes + [store])
         let client = RedisClient(store, scripts: JobScripts.all, transport: transport)
         let result: Result<Value, any Error>
         do { result = .success(try await AgentHost.with(nodes, client, transport, body)) } catch {
@@ -78,7 +50,7 @@ extension AgentHost {
         return try result.get()
     }
 
-    /// Executes the runs of other agents while `body` runs. Nobody else does so on servers that end with a command.
+    /// Executes the runs of other agents while `body` runs. The embedded cluster may have no worker that does.
     func servingOthers<Value: Sendable>(
         _ isWanted: Bool, _ body: @escaping @Sendable () async throws -> Value
     ) async throws -> Value {

@@ -119,9 +119,8 @@ struct AgentOutcome: Sendable {
 
     var isComplete: Bool { end?.status == .completed }
 
-    /// - Parameter isKept: Whether the servers of the run outlive this command.
     /// - Throws: `CommandFailure` unless the run has completed.
-    func check(isKept: Bool = true) throws {
+    func check() throws {
         if isComplete {
             guard let printFailure else { return }
             throw CommandFailure("the run \(info.id) has completed, but \(printFailure)")
@@ -129,11 +128,6 @@ struct AgentOutcome: Sendable {
         if let end {
             let advice = end.status == .cancelled || !end.mayResume ? nil : resumption.map { "; resume it with: \($0)" }
             throw CommandFailure("the run \(info.id) \(end.outcome)\(advice ?? "")")
-        }
-        guard isKept else {
-            throw CommandFailure(
-                "the run needs a person's decision, but its servers have ended with this command; start some that stay "
-                    + "with 'holdfast cluster up', and run the agent again", code: .waitsForPerson)
         }
         guard let first = approvals.first else {
             throw CommandFailure(

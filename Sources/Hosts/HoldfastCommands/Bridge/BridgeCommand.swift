@@ -16,7 +16,7 @@ import HoldfastWorkflows
 import NIOCore
 import NIOPosix
 
-struct BridgeCommand: AsyncParsableCommand {
+struct BridgeCommand: AsyncParsableCommand, ProgramRunner {
     static let configuration = CommandConfiguration(
         commandName: "bridge", abstract: "Serve locks and durable runs to a program in another language.",
         discussion: """
@@ -35,6 +35,10 @@ struct BridgeCommand: AsyncParsableCommand {
               holdfast bridge --nodes redis://a,redis://b,redis://c --store redis://s \\
                 --keep-for 7d
             """)
+
+    /// The parent's main file, whose project has the embedded cluster.
+    @Option(name: .customLong("main-file"), help: .private)
+    var program: String?
 
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var retention: RetentionOptions

@@ -5,6 +5,6 @@ extension ClusterDirectoryOption {
     var path: String {
         if let dir { return dir }
         let variable = GivenVariable.text("HOLDFAST_DIR") ?? ""
-        return variable.isEmpty ? ConnectionOptions.defaultDirectory : variable
+        return variable.isEmpty ? ProjectDirectory.ofWorkingDirectory : variable
     }
 }

@@ -16,7 +16,7 @@ extension ConnectionOptions {
     var defaultsToEmbeddedCluster: Bool {
         guard !namesOtherServers() else { return false }
         if let directory = namedDirectory() { return EmbeddedCluster.mayBeCreated(in: directory) }
-        do { return try EmbeddedCluster.isIn(Self.defaultDirectory) != false } catch { return false }
+        do { return try EmbeddedCluster.isIn(clusterDirectory()) != false } catch { return false }
     }
 
     /// Joins the embedded cluster if these options lead to one, and starts its servers if they are down.
@@ -25,7 +25,7 @@ extension ConnectionOptions {
     /// - Throws: `ClusterError`, or `CommandFailure` if it would be created but is forbidden.
     func joinEmbeddedCluster(creating: Bool) async throws {
         guard !Self.usesEmbeddedCluster, namedDirectory() != nil || !namesOtherServers() else { return }
-        let directory: String = namedDirectory() ?? Self.defaultDirectory
+        let directory: String = try clusterDirectory()
         let isWanted: Bool = creating && defaultsToEmbeddedCluster
         guard isWanted || (try? EmbeddedCluster.isIn(directory)) == true else { return }
         guard let idleTime = try EmbeddedSetting.idleTime() else {
@@ -43,11 +43,19 @@ extension ConnectionOptions {
                 + "\(idleTime.components.seconds) s without use").visible)
     }
 
+    /// Creates and joins the embedded cluster if nothing names servers, for a command that starts work by itself.
+    func createDefaultCluster() async throws {
+        guard defaultsToEmbeddedCluster else { return }
+        try await joinEmbeddedCluster(creating: true)
+        tellChildren()
+    }
+
     /// Leads the programs that this process starts to its embedded cluster, or keeps them from starting their own.
     func tellChildren() {
         if let directory = Self.joined.withLock({ $0?.directory }) {
             setenv("HOLDFAST_DIR", directory, 1)
         } else if !defaultsToEmbeddedCluster {
+            if namedDirectory() == nil, let directoryOfProgram { setenv("HOLDFAST_DIR", directoryOfProgram, 1) }
             setenv(Self.parentVariable, "1", 1)
         }
     }

@@ -13,10 +13,9 @@ extension ConnectionOptions {
 
     /// Whether the options lead to an embedded cluster that has only its store.
     var leadsToEmbeddedStore: Bool {
-        let directory = namedDirectory() ?? Self.defaultDirectory
-        guard namedNodes() == nil, storeURL() == nil, (try? EmbeddedCluster.isIn(directory)) == true else {
-            return false
-        }
+        guard namedNodes() == nil, storeURL() == nil, let directory = try? clusterDirectory(),
+            (try? EmbeddedCluster.isIn(directory)) == true
+        else { return false }
         return (try? LocalCluster.status(of: directory))?.nodeURLs.isEmpty == true
     }
 }

@@ -23,7 +23,7 @@ struct VerifyAgentProcess: AsyncParsableCommand {
         // The run does not carry the description, because each process has its own addresses of the stand-ins.
         let agent: AgentDescription = try AgentFile(path: file).description
             .withStandIns(modelURL: url, scope: scope ?? id)
-        let outcome: AgentOutcome = try await AgentServers(connection: connection, say: { _ in }).withHost { host in
+        let outcome: AgentOutcome = try await connection.withAgentHost { host in
             let runs: AgentRuns = try host.witnessedRuns()
             let workshop: AgentWorkshop? = host.serving(nil).workshop
             let request: RunRequest = RunRequest(agent: agent.name, input: task)

@@ -61,9 +61,6 @@ extension GatewayServices {
 
     private func memory(_ call: Call) async throws -> Memory {
         let directory: String = try openLibrary().factDirectory
-        if isStoreTemporary {
-            return try await MemoryStore.open(in: directory, runtime: runtime).namespace(call["namespace"])
-        }
         let facts: MemoryStore = MemoryStore(store, keys: keys)
         try await facts.copyFacts(from: directory)
         return try facts.namespace(call["namespace"])

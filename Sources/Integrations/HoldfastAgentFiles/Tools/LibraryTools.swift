@@ -41,7 +41,7 @@ struct LibraryTools: Sendable {
                 let isThere: Bool = try await library.collectionNames().contains(name)
                 if isThere || (tool.load ?? []).isEmpty { _ = try await library.collection(name, mustExist: true) }
             }
-            guard tool.memory != nil, !settings.isStoreTemporary else { return [] }
+            guard tool.memory != nil else { return [] }
             var notes: [String] = []
             for directory in factDirectories(tool, in: agent.directory) {
                 if !MemoryStore.hasFile(in: directory) { try await runs.unrecord(library: directory) }
@@ -75,12 +75,7 @@ struct LibraryTools: Sendable {
                     name: model.name ?? "", baseURL: model.baseURL ?? OpenAIEmbeddings.defaultBaseURL,
                     keyVariable: model.keyVariable))
         }
-        let directories: [String] = factDirectories(tool, in: directory)
-        if settings.isStoreTemporary {
-            try await runs.record(library: directories[0])
-            return try await MemoryStore.open(in: directories[0], embeddings: embeddings, runtime: runtime)
-        }
-        for directory in directories { _ = try await copyFacts(from: directory) }
+        for directory in factDirectories(tool, in: directory) { _ = try await copyFacts(from: directory) }
         return MemoryStore(runs.client, keys: runs.keys, embeddings: embeddings)
     }
 
@@ -106,8 +101,6 @@ extension AgentWorkshop {
     package struct LibrarySettings: Sendable {
         /// The library of the tools that name none. Nil leaves it to the variable.
         package var location: String?
-        /// Whether the store ends with this process. Facts then stay in a file, so that they outlive it.
-        package var isStoreTemporary: Bool = false
 
         package init() {}
     }
