@@ -4,7 +4,10 @@ import HoldfastHTTP
 /// The customers' program: it sends claims to the gateway.
 struct Caller: Sendable {
     let gateway: String
+    let token: String
     let http: HTTPClient
+
+    private var headers: HTTPHeaders { ["Authorization": "Bearer \(token)", "Content-Type": "application/json"] }
 
     /// Sends a claim. If the answer is lost, the same request can be sent again: the number of the claim names the run.
     func send(_ form: ClaimForm) async throws {
@@ -16,7 +19,7 @@ struct Caller: Sendable {
 
     /// Answers the open questions as a clerk would who does not trust doubtful claims.
     func decide() async throws {
-        let answer = try await http.send(HTTPRequest(.get, gateway + "/v1/approvals"))
+        let answer = try await http.send(HTTPRequest(.get, gateway + "/v1/approvals", headers: headers))
         for question in try JSONValue(bytes: answer.body)["approvals"]?.array ?? [] {
             let isDoubtful = question["arguments"]?["doubts"]?.array?.isEmpty == false
             let decision: JSONValue =
@@ -27,8 +30,7 @@ struct Caller: Sendable {
 
     private func post(_ path: String, _ body: JSONValue) async throws -> HTTPResponse {
         let response = try await http.send(
-            HTTPRequest(
-                .post, gateway + path, headers: ["Content-Type": "application/json"], body: Array(body.text.utf8)))
+            HTTPRequest(.post, gateway + path, headers: headers, body: Array(body.text.utf8)))
         guard (200..<300).contains(response.status) else {
             throw Mistake("POST \(path) was answered with \(response.status): \(response.text)")
         }

@@ -71,14 +71,15 @@ struct Demonstration: AsyncParsableCommand {
                 try await WebhookReceiver(secret: secret, told: told.note).run { webhook.yield($0) }
             }
             let (ports, port) = AsyncStream.makeStream(of: Int.self)
-            let gateway = try gateway(client, locks)
+            let configuration = gatewayConfiguration
+            let gateway = try gateway(configuration, client, locks)
             group.addTask { try await gateway.run { port.yield($0) } }
             group.addTask {
                 guard let port = await ports.first(where: { _ in true }),
                     let webhook = await webhooks.first(where: { _ in true })
                 else { return }
-                let caller = Caller(gateway: "http://127.0.0.1:\(port)", http: http)
-                print("Watch the claims, and decide about payments: \(caller.gateway)")
+                let caller = Caller(gateway: "http://127.0.0.1:\(port)", token: configuration.ownToken, http: http)
+                print("Watch the claims, and decide about payments: \(configuration.link(port: port))")
                 // Also for those who read it through a pipe.
                 fflush(nil)
                 try await crew.start(3)
@@ -108,9 +109,15 @@ struct Demonstration: AsyncParsableCommand {
         print("Every approved claim was paid once, and no other.")
     }
 
-    private func gateway(_ client: RedisClient, _ locks: LockCluster) throws -> Gateway {
+    private var gatewayConfiguration: GatewayConfiguration {
         var configuration = GatewayConfiguration()
         configuration.port = port
+        return configuration
+    }
+
+    private func gateway(
+        _ configuration: GatewayConfiguration, _ client: RedisClient, _ locks: LockCluster
+    ) throws -> Gateway {
         var logger = Logger(label: "gateway")
         logger.logLevel = .critical
         return try Gateway(configuration, store: client, locks: locks, logger: logger)

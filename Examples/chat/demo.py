@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import secrets
 import shutil
 import signal
 import socket
@@ -27,6 +28,10 @@ class Servers:
         self._command: list[str] = [sys.executable, "-m", "uvicorn", app, f"--fd={self._socket}", "--log-level=warning"]
         self._processes: list[subprocess.Popen[bytes]] = []
 
+    @property
+    def dashboard_link(self) -> str:
+        return f"{self.environment['CHAT_DASHBOARD']}/sign-in?token={self.environment['HOLDFAST_GATEWAY_TOKEN']}"
+
     def start(self) -> None:
         self._processes = [
             subprocess.Popen(self._command, cwd=Path(__file__).parent, env=self.environment, pass_fds=[self._socket])
@@ -48,6 +53,7 @@ def running(listener: socket.socket, variables: dict[str, str], app: str = "app:
             port: int = free.getsockname()[1]
         environment: dict[str, str] = {**os.environ, **cluster.environment, **variables}
         environment |= {"CHAT_LEDGER": f"{cluster.directory}/bank.db", "CHAT_DASHBOARD": f"http://127.0.0.1:{port}"}
+        environment["HOLDFAST_GATEWAY_TOKEN"] = secrets.token_hex(32)
         for name in ("HOLDFAST_NODES", "HOLDFAST_STORE"):  # They would win over the temporary cluster.
             environment.pop(name, None)
         installed: str | None = shutil.which("holdfast", path=Path(sys.executable).parent)
@@ -79,7 +85,7 @@ def main() -> None:
             model: ScriptedModel = ScriptedModel(script.answer, on_token=lambda word: time.sleep(0.15))
             variables |= parts.enter_context(model).environment
         servers: Servers = parts.enter_context(running(listener, variables))
-        print(f"Chat:      {servers.url}\nDashboard: {servers.environment['CHAT_DASHBOARD']}")
+        print(f"Chat:      {servers.url}\nDashboard: {servers.dashboard_link}")
         print("Press Enter to kill both servers, and Ctrl-C to end.", flush=True)
         for _ in sys.stdin:
             servers.kill()

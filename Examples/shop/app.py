@@ -1,6 +1,6 @@
 """A shop's service in which customers ask for refunds, and can have their data erased.
 
-See docs/python/many-customers.md.
+Give it and `holdfast serve` the same HOLDFAST_GATEWAY_TOKEN. See docs/python/many-customers.md.
 """
 
 import base64
@@ -13,7 +13,11 @@ import httpx
 from fastapi import Depends, FastAPI, Header, HTTPException, Request, Response
 
 app = FastAPI()
-gateway = httpx.AsyncClient(base_url=os.environ.get("HOLDFAST_URL", "http://127.0.0.1:7700"), timeout=90)
+gateway = httpx.AsyncClient(
+    base_url=os.environ.get("HOLDFAST_URL", "http://127.0.0.1:7700"),
+    headers={"Authorization": f"Bearer {os.environ['HOLDFAST_GATEWAY_TOKEN']}"},
+    timeout=90,
+)
 # By the customer's session token: {"id": …, "payment_key": …}. A real shop has these in its database.
 CUSTOMERS: dict[str, dict[str, str]] = json.loads(Path(os.environ["SHOP_CUSTOMERS"]).read_text())
 

@@ -78,15 +78,17 @@ import Testing
             var hung = try await holder("hung", store)
             defer { hung.child.signal(.kill) }
             let port = try freePort()
-            var gateway = try await Running(["serve", "--port", "\(port)"] + store)
+            var gateway = try await Running(["serve", "--port", "\(port)"] + store, variables: GatewayToken.variables)
             defer { gateway.child.signal(.kill) }
             let http = HTTPClient()
             let address = "http://127.0.0.1:\(port)/locks"
-            try await eventually { (try? await http.send(HTTPRequest(.get, address)))?.status == 200 }
-            let page = try await http.send(HTTPRequest(.get, address)).text
+            try await eventually {
+                (try? await http.send(HTTPRequest(.get, address, headers: GatewayToken.headers)))?.status == 200
+            }
+            let page = try await http.send(HTTPRequest(.get, address, headers: GatewayToken.headers)).text
             let shown = try #require(page.firstMatch(of: /name="holder" value="(\w+)"/)).output.1
             let form = Array("lock=page&holder=\(shown)&confirmed=1".utf8)
-            _ = try await http.send(HTTPRequest(.post, address + "/revoke", body: form))
+            _ = try await http.send(HTTPRequest(.post, address + "/revoke", headers: GatewayToken.headers, body: form))
             await http.close()
             #expect(try await hung.end().status == .exited(76))
             gateway.child.signal(.terminate)

@@ -73,7 +73,7 @@ import Testing
             let node = try await store.client.partitions[lost].send(RedisCommand("CLUSTER", "MYID")).text ?? ""
             if lost == 0 { await shard.kill() } else { await shard.pause() }
             try await eventually { await store.client.missingShards().map(\.node?.isFailing) == [true] }
-            var gateway = try await Running(["serve", "--port", "0"] + options)
+            var gateway = try await Running(["serve", "--port", "0"] + options, variables: GatewayToken.variables)
             let gatewayURL = try await address(of: &gateway)
             let http = HTTPClient()
 
@@ -84,7 +84,8 @@ import Testing
                 let text: String
                 let isRight: Bool
                 if line.hasPrefix("/") {
-                    let response = try await http.send(HTTPRequest(.get, gatewayURL + line))
+                    let response = try await http.send(
+                        HTTPRequest(.get, gatewayURL + line, headers: GatewayToken.headers))
                     text = response.text
                     isRight = if case .refuses = outcome { response.status == 503 } else { response.status == 200 }
                 } else {
@@ -108,7 +109,7 @@ import Testing
             let health = try await http.send(HTTPRequest(.get, workerURL + "/health"))
             #expect(health.status == 200 && health.text.contains("shard 127.0.0.1:\(shard.port)"))
             for url in [workerURL, gatewayURL] {
-                let text = try await http.send(HTTPRequest(.get, url + "/metrics")).text
+                let text = try await http.send(HTTPRequest(.get, url + "/metrics", headers: GatewayToken.headers)).text
                 for index in 0..<6 {
                     #expect(text.contains("partition_up{partition=\"\(index)\"} \(up.contains(index) ? 1 : 0)"))
                 }

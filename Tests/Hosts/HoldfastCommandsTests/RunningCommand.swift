@@ -11,8 +11,9 @@ struct Running {
     private let error: PipeReader
     private var lines: PipeLines.Iterator
 
-    init(_ arguments: [String]) async throws {
+    init(_ arguments: [String], variables: [String: String] = [:]) async throws {
         var command = Command(CommandLineTests.path, arguments)
+        command.environment = .inheritAnd(variables)
         command.input = .pipe
         command.output = .pipe
         command.error = .pipe

@@ -37,7 +37,8 @@ import Testing
         try await GatewayFixture.with { [configuration] fixture in
             try await fixture.serving(configuration) { (client) async throws in
                 for (route, rest, status) in requests {
-                    let answer = try await Self.answer(to: "\(route) HTTP/1.1\r\nHost: 127.0.0.1\r\n\(rest)", client)
+                    let head = "Host: 127.0.0.1\r\nAuthorization: Bearer \(GatewayClient.ownToken)\r\n"
+                    let answer = try await Self.answer(to: "\(route) HTTP/1.1\r\n\(head)\(rest)", client)
                     #expect(answer.hasPrefix("HTTP/1.1 \(status)"), "\(route) \(rest)")
                 }
             }

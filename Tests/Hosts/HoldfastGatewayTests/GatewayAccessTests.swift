@@ -39,6 +39,25 @@ import Testing
         }
     }
 
+    @Test func withoutTokensOnlyTheHolderOfTheLinkIsServed() async throws {
+        #expect(GatewayConfiguration().ownToken != GatewayConfiguration().ownToken)
+        try await GatewayFixture.with { fixture in
+            try await fixture.serving { (owner) async throws in
+                let other = GatewayClient(url: owner.url, http: owner.http)
+                for stranger in [other, other.with("Authorization", "Bearer wrong"), other.with("Cookie", "holdfast=")]
+                {
+                    #expect(try await stranger.get("/v1/runs").status == 401)
+                    #expect(try await stranger.post("/v1/approvals/r:1:0", ["decision": "approve"]).status == 401)
+                }
+                #expect(try await other.get("/sign-in?token=wrong").status == 401)
+                let welcome = try await other.get("/sign-in?token=\(GatewayClient.ownToken)")
+                let cookie = try #require(welcome.headers["Set-Cookie"]?.split(separator: ";").first)
+                #expect(welcome.headers["Location"] == "/")
+                #expect(try await other.with("Cookie", String(cookie)).get("/v1/runs").status == 200)
+            }
+        }
+    }
+
     @Test func mistakesAreExplained() async throws {
         try await GatewayFixture.with { fixture in
             try await fixture.serving { (client) async throws in
@@ -54,7 +73,7 @@ import Testing
                 #expect(misspelled.text.contains("arguments, keywords"), "\(misspelled.text)")
                 #expect(try await client.with("Content-Encoding", "gzip").post("/v1/jobs", [:]).status == 415)
                 let large = HTTPRequest(
-                    .post, client.url + "/v1/jobs", headers: ["Content-Type": "application/json"],
+                    .post, client.url + "/v1/jobs", headers: client.with("Content-Type", "application/json").headers,
                     body: Array(#"{"function": "f", "arguments": [18446744073709551615]}"#.utf8))
                 let rounded = try await client.http.send(large)
                 #expect(rounded.status == 400 && rounded.text.contains("18446744073709551615 has more digits"))

@@ -73,7 +73,7 @@ import Testing
                 for _ in 0..<2 {
                     let form = "id=\(id)&agent=clerk&input=Pay+%3Cb%3E5%3C%2Fb%3E"
                     let answer = try await client.http.send(
-                        HTTPRequest(.post, client.url + "/runs", body: Array(form.utf8)))
+                        HTTPRequest(.post, client.url + "/runs", headers: client.headers, body: Array(form.utf8)))
                     #expect(answer.status == 303 && answer.headers["Location"] == "/runs/\(id)")
                 }
                 #expect(try await AgentRuns(fixture.store).list().map(\.id) == [String(id)])

@@ -38,6 +38,7 @@ struct GatewayFixture: Sendable {
     ) async throws {
         var configuration = configuration
         configuration.port = 0
+        configuration.ownToken = GatewayClient.ownToken
         var silent = Logger(label: "test")
         silent.logLevel = .critical
         let gateway = try Gateway(
@@ -55,7 +56,10 @@ struct GatewayFixture: Sendable {
             }
             defer { group.cancelAll() }
             // Without a port the gateway has failed, and its error is thrown below.
-            if let port { try await body(GatewayClient(url: "http://127.0.0.1:\(port)", http: http)) }
+            if let port {
+                let client = GatewayClient(url: configuration.url(port: port), http: http)
+                try await body(configuration.tokens == nil ? client.asOwner : client)
+            }
             if port == nil { try await group.next() }
         }
     }
@@ -85,6 +89,11 @@ struct GatewayClient: Sendable {
     let url: String
     let http: HTTPClient
     var headers: HTTPHeaders = [:]
+
+    /// The token of the tests' gateways that have no token file.
+    static let ownToken = "the-token-of-these-tests"
+
+    var asOwner: GatewayClient { with("Authorization", "Bearer \(Self.ownToken)") }
 
     func with(_ name: String, _ value: String) -> GatewayClient {
         var client = self

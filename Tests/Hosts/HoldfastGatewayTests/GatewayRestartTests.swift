@@ -95,6 +95,7 @@ import Testing
 
     private func serve(_ store: String, port: String) async throws -> (child: ChildProcess, url: String) {
         var command = Command(Self.program, ["serve", "--quiet", "--port", port, "--store", store])
+        command.environment = .inheritAnd(["HOLDFAST_GATEWAY_TOKEN": GatewayClient.ownToken])
         command.output = .pipe
         let child = try await ChildProcess.start(command)
         var lines = try #require(child.output).lines().makeAsyncIterator()
@@ -104,7 +105,7 @@ import Testing
     private func restart(_ store: String, _ runs: AgentRuns, _ http: HTTPClient) async throws {
         let scene = Scene()
         var (gateway, url) = try await serve(store, port: "0")
-        let client = GatewayClient(url: url, http: http)
+        let client = GatewayClient(url: url, http: http).asOwner
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (way, follow) in Self.ways {
                 for copy in 1...2 {

@@ -13,7 +13,7 @@ import Testing
 @Suite(.serialized, .timeLimit(.minutes(2))) struct GatewayScopeTests {
     private static let open = [
         "GET /health", "GET /health/live", "GET /health/ready", "GET /openapi.json", "POST /v1/session",
-        "DELETE /v1/session", "POST /sign-in",
+        "DELETE /v1/session", "POST /sign-in", "GET /sign-in",
         "POST /sign-out", "GET /dashboard.css", "GET /dashboard.js", "GET /dashboard.svg",
     ]
 
@@ -95,7 +95,7 @@ import Testing
                 for route in Self.open {
                     let status = try await Self.status(client, route)
                     // To sign in without a token is a mistake of its own.
-                    #expect(status != 403 && (status != 401 || route == "POST /sign-in"), "\(route)")
+                    #expect(status != 403 && (status != 401 || route.hasSuffix(" /sign-in")), "\(route)")
                 }
                 for (needed, routes) in Self.needed {
                     for route in routes {
@@ -160,10 +160,12 @@ import Testing
     /// The lists above have every route of a gateway.
     private static func expectAllRoutes(_ fixture: GatewayFixture) async throws {
         let (limits, runtime) = (GatewayLimits(), fixture.store.runtime)
+        let rate = RequestRate(perSecond: 1, burst: 1, runtime: runtime)
         let services = GatewayServices(
-            store: fixture.store, keys: .standard, locks: nil, leases: nil, transport: NIOTransport(), tokens: nil,
-            limits: limits, streams: OpenStreams(limit: 1, runtime: runtime),
-            feed: RunFeed(fixture.store, keys: .standard), rate: RequestRate(perSecond: 1, burst: 1, runtime: runtime),
+            store: fixture.store, keys: .standard, locks: nil, leases: nil, transport: NIOTransport(),
+            authenticator: Authenticator(GatewayConfiguration(), rate: rate), limits: limits,
+            streams: OpenStreams(limit: 1, runtime: runtime),
+            feed: RunFeed(fixture.store, keys: .standard), rate: rate,
             mcp: MCPWebServer(version: "1", locks: nil, store: nil), metrics: { "" }, offer: nil,
             logger: Logger(label: "test"))
         let served = (services.endpoints + services.dashboardEndpoints).map { "\($0.method.rawValue) \($0.path)" }

@@ -107,7 +107,8 @@ import Testing
                     do {
                         try await conformance.run { name in
                             try HTTPResource(
-                                "\(client.url)/v1/values/\(name.pathPart)", name: name, client: client.http)
+                                "\(client.url)/v1/values/\(name.pathPart)", name: name, client: client.http,
+                                headers: client.headers)
                         }
                     } catch { Issue.record("\(conformance): \(error)") }
                 }

@@ -9,11 +9,14 @@ import Testing
 
 /// `holdfast serve` as an MCP server with a URL.
 @Suite(.serialized, .timeLimit(.minutes(3))) struct WebServerTests {
+    private static let token = "the-token-of-these-tests"
+
     /// - Parameter body: Gets the URL of the gateway, and its lock nodes.
     private func serving(_ body: (String, LockCluster) async throws -> Void) async throws {
         try await TestCluster.with { servers in
             var command = Command(
                 PythonMCP.holdfast, ["serve", "--port", "0", "--quiet", "--dir", servers.processes.directory])
+            command.environment = .inheritAnd(["HOLDFAST_GATEWAY_TOKEN": Self.token])
             command.output = .pipe
             let child = try await ChildProcess.start(command)
             let result: Result<Void, any Error>
@@ -31,9 +34,11 @@ import Testing
         """
         import asyncio, sys
         from mcp import Client
+        from mcp.client.streamable_http import create_mcp_http_client, streamable_http_client
 
         async def main():
-            async with Client(sys.argv[1]) as client:
+            http = create_mcp_http_client(headers={"Authorization": "Bearer \(token)"})
+            async with http, Client(streamable_http_client(sys.argv[1], http_client=http)) as client:
                 lock = (await client.call_tool("acquire_lock", {"name": "shop"})).structured_content
                 written = await client.call_tool(
                     "write_value", {"name": "shop", "token": lock["token"], "value": "open"})
@@ -49,7 +54,8 @@ import Testing
         from mcp.client.streamable_http import streamablehttp_client
 
         async def main():
-            async with streamablehttp_client(sys.argv[1]) as streams, ClientSession(*streams[:2]) as session:
+            headers = {"Authorization": "Bearer \(token)"}
+            async with streamablehttp_client(sys.argv[1], headers) as streams, ClientSession(*streams[:2]) as session:
                 version = (await session.initialize()).protocolVersion
                 lock = (await session.call_tool("acquire_lock", {"name": "shop"})).structuredContent
                 written = await session.call_tool(
@@ -77,6 +83,7 @@ import Testing
     ) async throws -> HoldfastHTTP.HTTPResponse {
         var fields = HTTPHeaders(headers.map { .init(name: $0.key, value: $0.value) })
         fields["Content-Type"] = "application/json"
+        fields["Authorization"] = "Bearer \(Self.token)"
         fields["Accept"] = "application/json, text/event-stream"
         return try await http.send(HTTPRequest(.post, url, headers: fields, body: Array(message.text.utf8)))
     }
@@ -120,7 +127,7 @@ import Testing
             #expect(mismatch.status == 400)
 
             // The end of a session frees its locks, and the session is gone.
-            var end = HTTPRequest(.delete, url)
+            var end = HTTPRequest(.delete, url, headers: ["Authorization": "Bearer \(Self.token)"])
             end.headers["Mcp-Session-Id"] = sessions[0]["Mcp-Session-Id"]
             #expect(try await http.send(end).status == 204)
             #expect(try result(try await post(http, url, take, sessions[1]))["isError"] == false)

@@ -102,6 +102,7 @@ def shop(tmp_path):
     customers = {f"session-{name}": {"id": name, "payment_key": f"sk_of_{name}_12345"} for name in ("ann", "bob")}
     (tmp_path / "customers.json").write_text(json.dumps(customers))
     environment = os.environ | {
+        "HOLDFAST_GATEWAY_TOKEN": "the-token-of-this-test",
         "HOLDFAST_LIBRARY": str(tmp_path / "library"),
         "OTEL_EXPORTER_OTLP_ENDPOINT": url,
         "PAYMENTS_URL": url,

@@ -15,6 +15,7 @@ HERE = Path(__file__).parent
 os.environ["HOLDFAST_EMBEDDED"] = "off"
 # Many tests compare all that a program prints.
 os.environ["HOLDFAST_AUDIT"] = "off"
+os.environ["HOLDFAST_GATEWAY_TOKEN"] = uuid.uuid4().hex
 
 
 def pytest_configure(config):

@@ -1,6 +1,7 @@
 """Reads what people see of a run: its pages in the dashboard, and `holdfast agent show`."""
 
 import html
+import os
 import re
 import socket
 import subprocess
@@ -18,6 +19,7 @@ def dashboard():
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    direct.addheaders.append(("Authorization", f"Bearer {os.environ['HOLDFAST_GATEWAY_TOKEN']}"))
 
     def page(path, form=None):
         with direct.open(f"http://127.0.0.1:{port}{path}", form, timeout=PATIENCE) as response:

@@ -1,6 +1,7 @@
 """No way to continue a run claims success for a run whose steps were undone."""
 
 import json
+import os
 import socket
 import urllib.error
 import urllib.request
@@ -20,7 +21,8 @@ def gateway(launch):
 
     def ask(path, body=None):
         data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, {"Content-Type": "application/json"})
+        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {os.environ['HOLDFAST_GATEWAY_TOKEN']}"}
+        request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, headers)
         try:
             with urllib.request.urlopen(request, timeout=PATIENCE) as reply:
                 return reply.read().decode()

@@ -137,10 +137,11 @@ struct DemoCommand: AsyncParsableCommand {
         var configuration = GatewayConfiguration()
         configuration.port = Int(port)
         let nodes = try LockClusterConfiguration(urls: place.nodes)
-        try await ServeServers.use(try RedisConfiguration(url: place.store), nodes, NIOTransport()) { store, locks, _ in
+        try await ServeServers.use(try RedisConfiguration(url: place.store), nodes, NIOTransport()) {
+            [configuration] store, locks, _ in
             let gateway = try Gateway(configuration, store: store, locks: locks)
             do {
-                try await gateway.run { view.announce("http://127.0.0.1:\($0)") }
+                try await gateway.run { view.announce(configuration.link(port: $0)) }
             } catch {
                 throw CommandFailure("cannot serve on port \(port): \(error)", code: .unavailable)
             }

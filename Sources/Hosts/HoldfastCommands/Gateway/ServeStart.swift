@@ -12,21 +12,23 @@ import HoldfastRedis
 import HoldfastRuntime
 
 /// `holdfast serve start`, which is also `holdfast serve`.
-struct ServeStart: AsyncParsableCommand {
+struct ServeStart: AsyncParsableCommand, ProgramRunner {
     static let configuration = CommandConfiguration(
         commandName: "start", abstract: "Start the server. This is the default.",
         discussion: """
-            Open the server's address in a browser to start runs, answer agents and repair jobs. /openapi.json \
+            Open the link that it prints in a browser to start runs, answer agents and repair jobs. /openapi.json \
             describes the routes for programs.
 
             With --agents, clients can start the agents of these files by name, and the server executes their runs \
-            itself. If no servers are named either, it starts five lock nodes and a store, which end with it.
+            itself. If no servers are named either, it uses the embedded cluster in the project's .holdfast.
 
             After the first SIGINT or SIGTERM it starts nothing new, lets the calls under way finish within --grace, \
             and hands its runs on.
 
-            Everyone on this machine may use a server on 127.0.0.1. On any other address it needs --tokens; create the \
-            file with 'holdfast serve token'. Put a proxy with TLS before a server that others reach.
+            Without --tokens the server makes one token that allows everything, and prints it in the link. Set \
+            HOLDFAST_GATEWAY_TOKEN to choose that token yourself. On any other address than 127.0.0.1 the server needs \
+            --tokens; create the file with 'holdfast serve token'. Put a proxy with TLS before a server that others \
+            reach.
 
             Examples:
               holdfast serve --agents ./agents
@@ -35,6 +37,8 @@ struct ServeStart: AsyncParsableCommand {
             """)
 
     @OptionGroup var options: ServeOptions
+
+    var program: String? { options.agents }
 
     func run() async throws { try await options.run() }
 }
@@ -90,13 +94,15 @@ struct ServeOptions: ParsableArguments {
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
 
-    private struct Started: Encodable { var url: String }
+    private struct Started: Encodable {
+        var url: String
+        /// Nil unless the server has made it.
+        var token: String?
+    }
 
     private var isExecuting: Bool { agents != nil && !noWorker }
 
-    private var servers: ServeServers {
-        ServeServers(connection: connection, isAlone: agents != nil && tokens == nil, output: output)
-    }
+    private var givenToken: String? { GivenVariable.text(WorkerSecrets.gatewayToken).flatMap { $0.isEmpty ? nil : $0 } }
 
     func validate() throws {
         // An IPv6 address has more colons.
@@ -124,19 +130,21 @@ struct ServeOptions: ParsableArguments {
         configuration.library = library.map { DocumentLibrary($0, variable: { GivenVariable.text($0) }) }
         proxy.apply(to: &configuration)
         configuration.tokens = try tokens.map { try AccessTokens(file: $0) }
+        if let givenToken, tokens == nil { configuration.ownToken = givenToken }
         // Before anything else: an open server must not even connect.
         try configuration.validate()
         let served = try agents.map { try ServedAgents(path: $0, others: otherAgent, isExecuting: isExecuting) }
         let stop = WakeUp()
         // A worker takes the signals over as soon as it runs. The server then ends after it.
         Interruption.current?.handle { _ in stop.signal() }
-        configuration.isStoreTemporary = servers.areTemporary
-        try await servers.with(needsLocks: isExecuting) { [configuration] store, locks, transport in
+        if agents != nil, tokens == nil { try await connection.createDefaultCluster() }
+        try await ServeServers(connection: connection).with(needsLocks: isExecuting) {
+            [configuration] store, locks, transport in
             let gateway = try Gateway(
                 configuration, store: store, keys: .configured(), locks: locks, transport: transport,
                 metrics: ServeServers.metrics(), agents: served.map { $0.offer })
             try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { try await serve(gateway) }
+                group.addTask { try await serve(gateway, configuration) }
                 if isExecuting, let locks { group.addTask { try await execute(store, locks) } }
                 group.addTask { await stop.wait() }
                 defer { group.cancelAll() }
@@ -145,19 +153,22 @@ struct ServeOptions: ParsableArguments {
         }
     }
 
-    private func serve(_ gateway: Gateway) async throws {
-        let address = host.contains(":") ? "[\(host)]" : host
+    private func serve(_ gateway: Gateway, _ configuration: GatewayConfiguration) async throws {
+        // A token that the user has chosen stays out of logs.
+        let token = tokens == nil && givenToken == nil ? configuration.ownToken : nil
         do {
             try await gateway.run { [output] port in
-                let url = "http://\(address):\(port)"
+                let url = configuration.url(port: port)
+                let link = token == nil ? url : configuration.link(port: port)
                 // A closed output must not end the server.
                 if output.json {
-                    try? Output.standard.jsonLine(Started(url: url))
+                    try? Output.standard.jsonLine(Started(url: url, token: token))
                 } else {
-                    try? Output.standard.line(output.quiet ? url : "Serving at \(url)")
+                    try? Output.standard.line(output.quiet ? link : "Serving at \(link)")
                 }
             }
         } catch {
+            let address = host.contains(":") ? "[\(host)]" : host
             throw CommandFailure("cannot serve on \(address):\(port): \(error)", code: .unavailable)
         }
     }
@@ -169,7 +180,7 @@ struct ServeOptions: ParsableArguments {
         var host = AgentHost(
             store: store, keys: try .configured(), locks: locks, http: http, who: "serve-\(getpid())",
             apiKey: ModelChoice.key)
-        (host.library.location, host.library.isStoreTemporary) = (library, servers.areTemporary)
+        host.library.location = library
         host.retention = retention.retention
         host = host.serving(files)
         var configuration: WorkerConfiguration = WorkerConfiguration()

@@ -3,28 +3,44 @@ import HoldfastAgents
 
 /// Finds out who sends a request.
 struct Authenticator: Sendable {
-    /// Nil lets everyone in.
-    let tokens: AccessTokens?
+    private let tokens: AccessTokens?
+    /// The digest of ``GatewayConfiguration/ownToken``. Nil if there are ``tokens``.
+    private let ownDigest: String?
     /// The field in which a proxy names the person who has signed in.
-    let userHeader: HTTPField.Name
-    let rate: RequestRate
+    private let userHeader: HTTPField.Name
+    private let rate: RequestRate
+
+    init(_ configuration: GatewayConfiguration, rate: RequestRate) {
+        tokens = configuration.tokens
+        ownDigest = tokens == nil ? AccessToken.digest(of: configuration.ownToken) : nil
+        userHeader = HTTPField.Name(configuration.userHeader) ?? .forwardedUser
+        self.rate = rate
+    }
+
+    /// The holder of a secret. The search compares digests, so its duration tells nothing about a secret.
+    func caller(with secret: String) -> Caller? {
+        guard let tokens else { return AccessToken.digest(of: secret) == ownDigest ? .local : nil }
+        return tokens.token(for: secret).map(Caller.init)
+    }
 
     /// - Parameter isCrossOrigin: Whether a page of another site sends the request. Browsers add cookies to such a
     ///   request by themselves, also those of a proxy, so only a token in `Authorization` counts.
     func caller(_ headers: HTTPFields, isCrossOrigin: Bool) throws(Refusal) -> Caller {
-        guard let tokens else { return .local }
         var caller: Caller?
         if !isCrossOrigin || headers.contains(.authorization) {
-            caller = Credentials.secret(in: headers).flatMap(tokens.token).map(Caller.init)
+            caller = Credentials.secret(in: headers).flatMap(self.caller(with:))
         }
-        if caller == nil, !isCrossOrigin { caller = try person(headers, tokens) }
+        if caller == nil, !isCrossOrigin, let tokens { caller = try person(headers, tokens) }
         guard let caller else {
             try rate.checkStranger()
-            let refusal: Refusal = Self.refusal("send a valid token: Authorization: Bearer TOKEN")
+            let refusal: Refusal = Self.refusal(
+                "send a valid token: Authorization: Bearer TOKEN"
+                    + (tokens == nil ? ". It stands in the link that the gateway has printed at its start" : ""))
             let hasSecret: Bool = Credentials.secret(in: headers) != nil || headers.contains(.proxyToken)
             throw hasSecret ? refusal.ofToken(Caller.anyone.actor, because: "unknown") : refusal
         }
-        try rate.check(caller.name)
+        // The rate keeps clients from starving each other, and the gateway's own user is its only client.
+        if tokens != nil { try rate.check(caller.name) }
         if let expired = caller.tokens.first(where: \.hasExpired) {
             throw Self.refusal("the token \(expired.name) has expired: ask for a new one")
                 .ofToken(caller.actor, because: "expired")

@@ -10,7 +10,7 @@ struct Caller: Sendable, Hashable {
     /// The tokens that these rights rest on. Empty on a gateway without tokens.
     let tokens: [AccessToken]
 
-    /// Everyone on this machine, where the gateway has no tokens.
+    /// The holder of ``GatewayConfiguration/ownToken``.
     static let local = Caller(name: "local", scopes: Set(AccessScope.allCases), limits: TokenLimits(), tokens: [])
     /// Someone without a token, at a route that is open to all.
     static let anyone = Caller(name: "anyone", scopes: [], limits: TokenLimits(), tokens: [])

@@ -1,4 +1,5 @@
 import HTTPTypes
+import HoldfastAgents
 import Hummingbird
 
 /// The pages for people who have a token, and for those who may not do what they asked for.
@@ -11,6 +12,15 @@ extension Dashboard {
                 let form = try Form(call)
                 let cookie = try services.beginSession(form["token"].filter { !$0.isWhitespace }, call)
                 return Self.response(cookie, next: form["next"])
+            },
+            Endpoint(
+                .get, "/sign-in", nil, group: nil, "Begins a session with the link that the gateway has printed.",
+                parameters: [.init(name: "token", schema: .string(length: 1...200))], answers: []
+            ) { call in
+                let secret = call.text("token") ?? ""
+                // With the tokens of a file, another site could sign a browser in under a name of its choice.
+                let isOwn = services.authenticator.caller(with: secret) == .local
+                return Self.response(try services.beginSession(isOwn ? secret : "", call), next: "/")
             },
             Endpoint(
                 .post, "/sign-out", nil, group: nil, "Ends the session of a browser.", body: .bytes, answers: []
@@ -30,8 +40,8 @@ extension Refusal {
     func response(to request: Request, under base: BasePath) -> Response {
         guard request.headers[.accept]?.contains("text/html") ?? false else { return response }
         // After signing in, a browser can show this page again, but not repeat a form.
-        let next = request.method == .get ? request.uri.description : "/"
         let isRetry = request.uri.path == "/sign-in"
+        let next = request.method == .get && !isRetry ? request.uri.description : "/"
         var response = Response(page: page(next: next, isRetry: isRetry).markup, under: base, status: status)
         response.headers.append(contentsOf: headers)
         return response
@@ -43,7 +53,8 @@ extension Refusal {
             return Page(
                 nil, .wait, "Sign in",
                 """
-                <p class="lead">\(isRetry ? "This token is not valid." : "This gateway needs a token.")</p>
+                <p class="lead">\(isRetry ? "This token is not valid." : "This gateway needs a token.")
+                If you have started the gateway without a token file, open the link that it has printed.</p>
                 <form class="sheet" method="post" action="/sign-in">
                 <input type="hidden" name="next" value="\(next)"><label for="token">Token</label>
                 <div class="row"><input class="grow" id="token" name="token" type="password" required autofocus

@@ -4,10 +4,10 @@ import HoldfastAgents
 /// Describes endpoints as an OpenAPI 3.1 document (https://spec.openapis.org/oas/v3.1.1.html).
 enum OpenAPIDocument {
     /// - Parameter needsToken: Whether clients must have a token.
-    static func json(_ endpoints: [Endpoint], needsToken: Bool, under base: BasePath) -> JSONValue {
+    static func json(_ endpoints: [Endpoint], under base: BasePath) -> JSONValue {
         var paths: [String: [String: JSONValue]] = [:]
         for endpoint in endpoints where endpoint.group != nil {
-            paths[endpoint.path, default: [:]][endpoint.method.rawValue.lowercased()] = operation(endpoint, needsToken)
+            paths[endpoint.path, default: [:]][endpoint.method.rawValue.lowercased()] = operation(endpoint)
         }
         var schemas: [String: JSONValue] = ["Problem": Refusal.schema]
         let described: JSONValue = JSONValue.object(paths.mapValues { .object($0) }).referring(to: &schemas)
@@ -33,7 +33,7 @@ enum OpenAPIDocument {
         ]
     }
 
-    private static func operation(_ endpoint: Endpoint, _ needsToken: Bool) -> JSONValue {
+    private static func operation(_ endpoint: Endpoint) -> JSONValue {
         var parts = endpoint.path.split(separator: "/").filter { $0.hasPrefix("{") }.map { part -> JSONValue in
             [
                 "name": .string(String(part.dropFirst().dropLast())), "in": "path", "required": true,
@@ -62,7 +62,7 @@ enum OpenAPIDocument {
             "tags": .array([.string(endpoint.group ?? "")]),
             "parameters": .array(parts), "responses": .object(responses),
         ]
-        if let scope = endpoint.scope, needsToken {
+        if let scope = endpoint.scope {
             operation["security"] = [["token": []]]
             operation["description"] = .string(
                 "Needs the scope `\(scope.rawValue)`" + (endpoint.showsOwnRuns ? ", or `run` for own runs." : "."))

@@ -96,15 +96,16 @@ public struct Gateway: Sendable {
                 Set(agents().agents.flatMap(\.guardedFunctions))
             }
         }
+        let rate = RequestRate(perSecond: limits.requestsPerSecond, burst: limits.burst, runtime: runtime)
         return GatewayServices(
             store: store, keys: keys, locks: locks,
-            leases: locks.map { DetachedLeases($0) }, transport: transport, tokens: configuration.tokens,
-            limits: limits,
+            leases: locks.map { DetachedLeases($0) }, transport: transport,
+            authenticator: Authenticator(configuration, rate: rate), limits: limits,
             streams: OpenStreams(limit: limits.streams, runtime: runtime), feed: RunFeed(store, keys: keys),
-            rate: RequestRate(perSecond: limits.requestsPerSecond, burst: limits.burst, runtime: runtime),
+            rate: rate,
             mcp: MCPWebServer(version: "1", locks: locks, store: store, keys: keys, jobs: jobGuard, runtime: runtime),
             metrics: metrics, offer: agents, logger: logger, jobGuard: jobGuard, library: configuration.library,
-            isStoreTemporary: configuration.isStoreTemporary, base: BasePath(configuration.basePath))
+            base: BasePath(configuration.basePath))
     }
 
     private func server(

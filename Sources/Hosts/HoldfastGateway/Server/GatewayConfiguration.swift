@@ -1,5 +1,6 @@
 public import HoldfastAgents
 public import HoldfastDocuments
+import HoldfastRuntime
 
 /// Where a gateway listens, who may use it, and its bounds.
 public struct GatewayConfiguration: Sendable {
@@ -9,15 +10,16 @@ public struct GatewayConfiguration: Sendable {
     public var port = 7700
     /// The names that clients may call the gateway by, beside `localhost` and addresses.
     public var names: [String] = []
-    /// Nil lets everyone in who reaches the address.
+    /// Nil lets only those in who have ``ownToken``.
     public var tokens: AccessTokens?
+    /// The token that allows everything if there are no ``tokens``, because other users of the machine can reach the
+    /// loopback address too. It is random by default. ``link(port:)`` gives it to a browser.
+    public var ownToken: String = "hf_" + LiveRuntime().randomHex(bytes: 32)
     public var limits = GatewayLimits()
     /// Keeps clients from internal jobs, and from functions that stand behind an approval.
     public var jobs: JobGuard = JobGuard()
     /// The documents that clients can use. With a library they can also use the facts in the store; nil serves neither.
     public var library: DocumentLibrary?
-    /// Whether the store ends with this process. Facts then stay in a file of the library, so that they outlive it.
-    package var isStoreTemporary: Bool = false
     /// The path under which a proxy offers the gateway, such as `/holdfast`.
     public var basePath: String = ""
     /// The sites whose pages may use the routes for programs, such as `https://shop.example`.
@@ -27,9 +29,18 @@ public struct GatewayConfiguration: Sendable {
 
     public init() {}
 
-    /// Checks that other machines cannot use the gateway without a token.
-    /// - Throws: ``GatewayError/unprotected(host:)``.
+    /// The address for a browser. Without ``tokens`` it has ``ownToken``, and signs the browser in.
+    /// - Parameter port: The port on which the gateway listens.
+    public func link(port: Int) -> String { url(port: port) + (tokens == nil ? "/sign-in?token=\(ownToken)" : "") }
+
+    package func url(port: Int) -> String { "http://\(host.contains(":") ? "[\(host)]" : host):\(port)" }
+
+    /// Checks that a gateway which other machines can reach has ``tokens``.
+    /// - Throws: ``GatewayError/unprotected(host:)``, or ``GatewayError/badToken(_:)`` for a weak ``ownToken``.
     public func validate() throws(GatewayError) {
+        guard ownToken.wholeMatch(of: /[A-Za-z0-9_.~-]{16,200}/) != nil else {
+            throw .badToken("the gateway's own token needs 16 to 200 letters, digits and _ . ~ -")
+        }
         if tokens?.isEmpty ?? true, !HostRule.isLoopback(host) { throw .unprotected(host: host) }
     }
 }

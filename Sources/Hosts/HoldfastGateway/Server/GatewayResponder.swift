@@ -23,7 +23,6 @@ struct GatewayResponder: HTTPResponder {
     private let tables: [ObjectIdentifier: EndpointTable]
     private let hosts: HostRule
     private let sites: CrossOrigin
-    private let authenticator: Authenticator
     private let services: GatewayServices
 
     init(_ configuration: GatewayConfiguration, _ services: GatewayServices, _ stores: StoreClients) {
@@ -36,9 +35,6 @@ struct GatewayResponder: HTTPResponder {
         }
         hosts = HostRule(names: configuration.names)
         sites = CrossOrigin(configuration.allowedOrigins)
-        authenticator = Authenticator(
-            tokens: configuration.tokens, userHeader: HTTPField.Name(configuration.userHeader) ?? .forwardedUser,
-            rate: services.rate)
         self.services = services
     }
 
@@ -137,7 +133,7 @@ struct GatewayResponder: HTTPResponder {
         }
         var caller: Caller = .anyone
         if let scope = endpoint.scope {
-            caller = try authenticator.caller(request.headers, isCrossOrigin: isCrossOrigin)
+            caller = try services.authenticator.caller(request.headers, isCrossOrigin: isCrossOrigin)
             guard caller.scopes.contains(scope) || endpoint.showsOwnRuns && caller.scopes.contains(.run) else {
                 throw Refusal(missing: scope, of: caller).ofToken(caller.actor, because: "scope")
             }

@@ -24,7 +24,7 @@ extension GatewayServices {
             Endpoint(
                 .get, "/openapi.json", nil, group: "server", name: "get_openapi", "This document.",
                 answers: [.json(["type": "object"], "An OpenAPI 3.1 document.")]
-            ) { _ in Response(json: OpenAPIDocument.json(endpoints, needsToken: tokens != nil, under: base)) },
+            ) { _ in Response(json: OpenAPIDocument.json(endpoints, under: base)) },
             Endpoint(
                 .get, "/metrics", .read, group: "server", name: "get_metrics", "The gateway's metrics, for Prometheus.",
                 answers: [
@@ -89,7 +89,7 @@ extension GatewayServices {
 
     /// - Returns: the cookie for the browser that sent this token.
     func beginSession(_ secret: String, _ call: Call) throws(Refusal) -> String {
-        guard tokens?.token(for: secret) != nil else {
+        guard authenticator.caller(with: secret) != nil else {
             try rate.checkStranger()
             throw Refusal(.unauthorized, "token", "this token is not valid")
         }

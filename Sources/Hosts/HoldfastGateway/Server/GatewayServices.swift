@@ -16,7 +16,7 @@ struct GatewayServices: Sendable {
     let leases: DetachedLeases?
     /// How to reach the lock nodes.
     let transport: any ByteTransport
-    let tokens: AccessTokens?
+    let authenticator: Authenticator
     let limits: GatewayLimits
     let streams: OpenStreams
     let feed: RunFeed
@@ -28,7 +28,6 @@ struct GatewayServices: Sendable {
     let logger: Logger
     var jobGuard: JobGuard = JobGuard()
     var library: DocumentLibrary?
-    var isStoreTemporary: Bool = false
     var base: BasePath = BasePath("")
 
     var runtime: any Runtime { store.runtime }

@@ -34,6 +34,11 @@ struct Browser: Sendable {
         }
     }
 
+    /// Follows the link that a gateway prints.
+    func signIn(at client: GatewayClient) async throws {
+        try await open("\(client.url)/sign-in?token=\(GatewayClient.ownToken)")
+    }
+
     func open(_ url: String) async throws { _ = try await session.post("/url", ["url": .string(url)]) }
 
     /// The value of an expression in JavaScript.

@@ -12,6 +12,7 @@ struct BrowserTests {
                 for id in ["a", "b", "c"] { try await fixture.ask(id) }
                 try await fixture.serving { client in
                     try await Browser.with(fixture.http) { browser in
+                        try await browser.signIn(at: client)
                         try await Self.doubleClick(browser, client)
                         try await Self.colleagueAnswersFirst(browser, client)
                         try await Self.rowUnderThePointer(browser, client)

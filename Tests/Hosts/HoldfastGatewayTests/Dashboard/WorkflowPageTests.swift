@@ -79,6 +79,7 @@ import Testing
             try await Self.working(fixture) {
                 try await fixture.serving { client in
                     try await Browser.with(fixture.http) { browser in
+                        try await browser.signIn(at: client)
                         func click(_ selector: String) async throws {
                             try await browser.mouse(at: try await browser.point(selector), clicks: 1...1)
                             try await browser.mouse(at: (0, 0))

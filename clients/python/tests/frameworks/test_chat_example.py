@@ -109,6 +109,7 @@ def test_a_chat_survives_a_reload_and_two_kills(servers, page, gates, effects):
 
     chat = page.current_window_handle
     page.switch_to.new_window()
+    page.get(servers.dashboard_link)
     page.get(f"{servers.url}/dashboard")
     page.press("Approve")
     eventually(effects.lines)
