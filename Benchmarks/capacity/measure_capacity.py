@@ -33,7 +33,7 @@ def contestants(program: str, seconds: str) -> dict[tuple[str, str], Contestant]
 
     def python_jobs(worker: Callable[[str], list[str]], count: int) -> Contestant:
         def measure(cluster: local_servers.Cluster) -> dict[str, Any]:
-            with Redis.from_url(cluster.store) as store:
+            with Redis.from_url(cluster.store.partition("?")[0]) as store:
                 commands = [worker(cluster.store)] * count
                 with local_servers.servers(commands, lambda: store.scard("rq:workers:default") == count):
                     return search(
@@ -47,7 +47,8 @@ def contestants(program: str, seconds: str) -> dict[tuple[str, str], Contestant]
         return [program, "worker", "default", "--store", store, "--python", "trivial", *slots, "--quiet"]
 
     def rq(store: str) -> list[str]:
-        return ["rq", "worker", "--url", store, "--serializer", "json", "-w", "rq.worker.SimpleWorker", "--quiet"]
+        plain = store.partition("?")[0]  # redis-py refuses the options of Holdfast.
+        return ["rq", "worker", "--url", plain, "--serializer", "json", "-w", "rq.worker.SimpleWorker", "--quiet"]
 
     return {
         ("locks", "Holdfast, Swift"): locks(),

@@ -12,8 +12,10 @@ import asyncio
 import contextlib
 import json
 import os
+import os
 import re
 import resource
+import secrets
 import shutil
 import subprocess
 import tempfile
@@ -28,11 +30,13 @@ from comparison import show
 
 HERE = Path(__file__).parent
 WORKS: list[str] = ["run", "job", "lock", "streams"]
+TOKEN: str = secrets.token_hex(32)
 
 
 def ask(url: str, body: object = None, headers: dict[str, str] | None = None) -> bytes:
     data = None if body is None else json.dumps(body).encode()
     request = urllib.request.Request(url, data, {"Content-Type": "application/json", **(headers or {})})
+    request.add_header("Authorization", f"Bearer {TOKEN}")
     with urllib.request.urlopen(request, timeout=30) as answer:
         return bytes(answer.read())
 
@@ -64,7 +68,7 @@ def wrk(url: str, script: str, connections: int, seconds: int) -> Figures:
     threads = connections if script == "lock" else 1
     text = subprocess.run(
         ["wrk", "--threads", str(threads), "--connections", str(connections), "--duration", f"{seconds}s", "--latency",
-         "--script", str(HERE / f"{script}.lua"), url],
+         "--header", f"Authorization: Bearer {TOKEN}", "--script", str(HERE / f"{script}.lua"), url],
         capture_output=True, text=True, check=True,
     ).stdout  # fmt: skip
     if "Non-2xx" in text:
@@ -132,7 +136,8 @@ async def streams(url: str, gateway: int, count: int) -> str:
     readers = []
     for _ in range(count):
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
-        writer.write(f"GET /v1/runs/{run}/events HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+        head = f"GET /v1/runs/{run}/events HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {TOKEN}\r\n\r\n"
+        writer.write(head.encode())
         readers.append((reader, writer))
     await asyncio.gather(*(reader.readuntil(b"id: 1\n") for reader, _ in readers))
     await asyncio.sleep(2)
@@ -168,7 +173,8 @@ def main() -> None:
     holdfast = f"{given.programs}/holdfast"
     with local_servers.holdfast(holdfast) as cluster:
         command = [holdfast, "serve", "--dir", cluster.directory, "--port", "0", "--json"]
-        with subprocess.Popen(command, stdout=subprocess.PIPE) as server:
+        variables = os.environ | {"HOLDFAST_GATEWAY_TOKEN": TOKEN}
+        with subprocess.Popen(command, stdout=subprocess.PIPE, env=variables) as server:
             try:
                 assert server.stdout
                 url = json.loads(server.stdout.readline())["url"]

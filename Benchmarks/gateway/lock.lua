@@ -2,7 +2,6 @@
 -- connection, a lock of its own, and its own variables.
 local threads = 0
 local handle
-local headers = { ["Content-Type"] = "application/json" }
 
 function setup(thread)
   threads = threads + 1
@@ -12,8 +11,9 @@ end
 
 function request()
   local path = "/v1/locks/bench-" .. number
+  local headers = { ["Content-Type"] = "application/json", Authorization = wrk.headers.Authorization }
   if not handle then return wrk.format("POST", path, headers, '{"ttlSeconds": 30}') end
-  return wrk.format("DELETE", path, { ["Lock-Handle"] = handle })
+  return wrk.format("DELETE", path, { ["Lock-Handle"] = handle, Authorization = headers.Authorization })
 end
 
 function response(_, _, body)

@@ -1,6 +1,7 @@
 """aioredlock: asks all nodes at once, on an asyncio event loop; no fencing token."""
 
 import asyncio
+import os
 import time
 
 from aioredlock import Aioredlock
@@ -11,7 +12,8 @@ options = harness.arguments()
 
 
 async def main():
-    locks = Aioredlock([f"redis://127.0.0.1:{port}" for port in options.ports], retry_count=1)
+    nodes = [{"host": "127.0.0.1", "port": port, "password": os.environ.get("PASSWORD")} for port in options.ports]
+    locks = Aioredlock(nodes, retry_count=1)
 
     def make(client):
         async def cycle(record):

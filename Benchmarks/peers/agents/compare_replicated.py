@@ -57,9 +57,8 @@ def main() -> None:
     for number in range(arguments.rounds):
         print(f"round {number + 1} of {arguments.rounds}", file=sys.stderr)
         with local_servers.holdfast(holdfast, "--nodes", "0", "--replicas", "2") as cluster:
-            store = cluster.store.split("?")[0]
             jobs = [holdfast, "bench", "jobs", "--json", "--jobs", str(arguments.jobs), "--redis"]
-            rates = [report_of(*jobs, store + option)["drain_per_s"] for option in ("?replicas=1", "")]
+            rates = [report_of(*jobs, cluster.store + option)["drain_per_s"] for option in ("", "&replicas=0")]
         own = report_of(holdfast, "bench", "agents", "--json", "--replicas", "2", "--nodes", "3", *steps)
         with postgresql() as database:
             peer = report_of(sys.executable, str(HERE / "dbos_steps.py"), "--database", database, *steps)

@@ -48,13 +48,13 @@ class Meter:
 
 
 class Store:
-    def __init__(self, bench: Bench, ports: list[int]) -> None:
-        self.bench, self.ports = bench, ports
+    def __init__(self, bench: Bench, urls: list[str]) -> None:
+        self.bench, self.urls = bench, urls
 
     def meters(self) -> list[Meter]:
         meters: list[Meter] = []
-        for port in self.ports:
-            text = subprocess.run(["redis-cli", "-p", str(port), "INFO"], check=True, capture_output=True, text=True)
+        for url in self.urls:
+            text = subprocess.run(["redis-cli", "-u", url, "INFO"], check=True, capture_output=True, text=True)
             info = dict(line.partition(":")[::2] for line in text.stdout.splitlines())
             seconds = float(info["used_cpu_sys"]) + float(info["used_cpu_user"])
             memory = float(info["used_memory"]) - float(info["mem_clients_normal"])
@@ -87,7 +87,7 @@ def store(program: str, shards: int) -> Iterator[Store]:
         try:
             with bench.running("serve", "--port", str(bench.port), "--agents", str(agents), "--no-worker"):
                 bench.wait_for_gateway()
-                yield Store(bench, [member["port"] for member in status["members"] if member["role"] == "store"])
+                yield Store(bench, [member["url"] for member in status["members"] if member["role"] == "store"])
         finally:
             bench.command("cluster", "down")
 

@@ -5,6 +5,7 @@ import asyncio
 import itertools
 import json
 import os
+import secrets
 import socket
 import statistics
 import subprocess
@@ -29,6 +30,7 @@ class Bench:
         self.program, self.folder = program, folder
         self.environment = {key: value for key, value in os.environ.items() if not key.startswith("HOLDFAST_")}
         self.environment["HOLDFAST_DIR"] = str(folder / "cluster")
+        self.environment["HOLDFAST_GATEWAY_TOKEN"] = self.token = secrets.token_hex(32)
         self.port = free_port()
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -55,9 +57,8 @@ class Bench:
 
     def request(self, path: str, body: dict[str, Any] | None = None) -> Any:
         data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{self.port}{path}", data, {"Content-Type": "application/json"}
-        )
+        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {self.token}"}
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", data, headers)
         with self.opener.open(request) as answer:
             return json.load(answer)
 
@@ -71,7 +72,7 @@ class Bench:
 
     def store(self, *words: str) -> str:
         url = next(line.split()[2] for line in (self.folder / "servers").read_text().splitlines() if " store " in line)
-        return subprocess.run(["redis-cli", "-u", url, *words], check=True, stdout=subprocess.PIPE, text=True).stdout
+        return subprocess.check_output(["redis-cli", "--no-auth-warning", "-u", url, *words], text=True)
 
 
 def free_port() -> int:

@@ -11,6 +11,7 @@ import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
+from urllib.parse import urlsplit
 from typing import Any
 
 import holdfast_agents as hf
@@ -72,7 +73,8 @@ def tools(cluster: Cluster, options: argparse.Namespace) -> Contestants:
 
 def jobs(cluster: Cluster, options: argparse.Namespace) -> Contestants:
     """From the first job of a full queue to the last, in one process."""
-    queue = Queue("bench", connection=Redis.from_url(cluster.store), serializer="json")
+    plain = cluster.store.partition("?")[0]  # redis-py refuses the options of Holdfast.
+    queue = Queue("bench", connection=Redis.from_url(plain), serializer="json")
 
     def drain(*command: str | Path) -> float:
         enqueued = queue.enqueue_many([Queue.prepare_data("trivial.now") for _ in range(JOBS)])
@@ -80,7 +82,7 @@ def jobs(cluster: Cluster, options: argparse.Namespace) -> Contestants:
         first, last = (float(job.return_value(refresh=True) or 0) for job in (enqueued[0], enqueued[-1]))
         return 1e6 * (last - first) / (JOBS - 1)
 
-    rq = (Path(sys.executable).with_name("rq"), "worker", "-u", cluster.store, "-S", "json")
+    rq = (Path(sys.executable).with_name("rq"), "worker", "-u", plain, "-S", "json")
     ours = (PROGRAM, "worker", "--store", cluster.store, "--python", "trivial", "--concurrency", "1")
     return {
         f"{versioned('rq', 'peers-python')}, SimpleWorker": lambda: drain(*rq, "-w", "rq.worker.SimpleWorker"),
@@ -93,8 +95,9 @@ def locks(cluster: Cluster, options: argparse.Namespace) -> Contestants:
 
     def aioredlock() -> float:
         ports = ",".join(node.rpartition(":")[2].partition("/")[0] for node in cluster.nodes)
+        password = urlsplit(cluster.nodes[0]).password or ""
         command = (BUILD / "peers-aio/bin/python", HERE.parent / "aio_redlock.py")
-        report = output(*command, "--ports", ports, "--seconds", str(options.seconds))
+        report = output(*command, "--ports", ports, "--seconds", str(options.seconds), PASSWORD=password)
         return 1e6 / float(json.loads(report)["cycles_per_s"])
 
     async def ours(blocks: bool) -> float:
