@@ -122,7 +122,7 @@ test-first-steps: setup-test ## `pip install .` on the newest Python, the README
 	@scripts/test-first-steps.sh
 
 .PHONY: test-upgrade
-test-upgrade: setup-test ## follow the upgrade steps from 0.7.0 with its own program, which it builds
+test-upgrade: setup-test ## follow the upgrade steps from 0.8.0 with its own program, which it builds
 	@scripts/build.sh --product holdfast
 	@scripts/test-upgrade.sh
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Follows the upgrade steps of CHANGELOG.md from 0.7.0, with its real program and Python package.
+# Follows the upgrade steps of CHANGELOG.md from 0.8.0, with its real program and Python package.
 # It builds that program from git, which takes some minutes once, or uses RELEASED_PROGRAM.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-commit=ee65fd3e
+commit=4177e9be
 release="$PWD/.build/release-$commit"
 if [[ ! -d "$release" ]]; then
     rm -rf "$release.new"
@@ -12,8 +12,6 @@ if [[ ! -d "$release" ]]; then
     mv "$release.new" "$release"
 fi
 if [[ -z "${RELEASED_PROGRAM:-}" ]]; then
-    # The scripts of that release do not choose a build system yet.
-    cp scripts/{build,swift-build}.sh "$release/scripts"
     "$release/scripts/build.sh" --product holdfast
     RELEASED_PROGRAM="$release/.build/debug/holdfast"
 fi

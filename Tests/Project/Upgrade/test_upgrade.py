@@ -1,4 +1,4 @@
-"""Follows "Upgrade from 0.7.0" in CHANGELOG.md step by step, with runs that wait and with clients of both releases."""
+"""Follows "Upgrade from 0.8.0" in CHANGELOG.md step by step, with runs that wait."""
 
 import json
 import os
@@ -43,20 +43,22 @@ class Release:
 
 
 class Installation:
-    """A shop on 0.7.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
+    """A shop on 0.8.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
 
-    def __init__(self, folder, postgres, stack, has_lock_nodes, has_archive):
+    def __init__(self, folder, postgres, stack, is_local, has_archive):
         self.folder = folder
         self.postgres = postgres
         self.stack = stack
+        self.is_local = is_local
         self.has_archive = has_archive
         released = os.environ["RELEASED_PROGRAM"]
         directory = ("--dir", folder / "cluster")
-        cluster = json.loads(subprocess.check_output([released, "cluster", "up", "--nodes", "3", "--json", *directory]))
-        stack.callback(subprocess.run, [released, "cluster", "down", *directory], check=True)
+        self.cluster_up = ("cluster", "up", "--nodes", "3", "--json", *directory)
+        cluster = json.loads(subprocess.check_output([released, *self.cluster_up]))
+        stack.callback(subprocess.run, [os.environ["HOLDFAST_PROGRAM"], "cluster", "down", *directory], check=True)
         self.servers = {
             "HOLDFAST_STORE": cluster["stores"][0],
-            "HOLDFAST_NODES": ",".join(cluster["nodes"]) if has_lock_nodes else "",
+            "HOLDFAST_NODES": ",".join(cluster["nodes"]) if is_local else "",
             "HOLDFAST_ARCHIVE": self.database("archive") if has_archive else "",
             "HOLDFAST_EMBEDDED": "off",
             "SHOP": str(folder),
@@ -64,7 +66,7 @@ class Installation:
         }
         self.old = Release(released, os.environ["RELEASED_PACKAGE"], self.servers)
         self.new = Release(os.environ["HOLDFAST_PROGRAM"], os.environ["PYTHONPATH"], self.servers)
-        assert self.old.holdfast("--version").startswith("0.7.0")
+        assert self.old.holdfast("--version").startswith("0.8.0")
 
     def database(self, name, role="postgres"):
         with self.postgres.connect() as connection:
@@ -103,7 +105,7 @@ class Installation:
         with self.postgres.connect("archive") as connection:
             return {id for (id,) in connection.execute("SELECT id FROM holdfast_archive.run")}
 
-    def stop_old_worker(self):
+    def stop(self):
         self.old_worker.terminate()
         (self.folder / "packed").touch()
         assert self.old_worker.wait(PATIENCE) == 0
@@ -115,13 +117,22 @@ class Installation:
             assert "ended" in self.new.output(*dump)
         assert "holdfast.keys" in self.new.output(self.postgres.programs / "pg_dump", self.url("shop"))
 
+    def repair_store(self):
+        """Pastes the commands that the doctor prints. A local cluster is converted in a later step."""
+        with pytest.raises(AssertionError, match="takes no new work") as refusal:
+            self.new.holdfast("doctor", "--fail-on", "error", "--json")
+        if not self.is_local:
+            self.new.output("sh", "-c", re.search(r"`(redis-cli .*?)`", str(refusal.value))[1])
+
+    def add_replicas(self):
+        """The shop's store has no replica, so no client may wait for one."""
+        assert self.new.python("client.info('person').status") == "waiting"
+
     def adapt(self):
         """The shop needs no change, and the new package must load it without a warning."""
         self.new.output(sys.executable, "-W", "error", "-c", "import shop")
-
-    def check_code(self):
         self.new.output(sys.executable, "-m", "holdfast_agents.replay", "shop", "--ignore", "lend")
-        # The check must not have upgraded the archive under the processes that still run.
+        # The check must not have upgraded anything under the processes that still run.
         assert self.old.python("client.handle('ended').result(60)") == "ended"
 
     def install(self):
@@ -129,33 +140,31 @@ class Installation:
         with pytest.raises(AssertionError, match="VersionMismatch"):
             Release(self.old.program, os.environ["PYTHONPATH"], self.servers).python("client.info('person')")
 
-    def replace(self):
-        """A worker and the web application are still of the old release for a while."""
-        self.new_worker = self.stack.enter_context(self.new.worker())
-        self.tokens += [release.python("token()") for release in (self.new, self.old, self.new)]
-        self.old.python("buy.start('late', 'nothing', id='late'), buy.start('person', 'person', id='person')")
-        assert self.old.python("client.handle('late').result(60)") == "late"
-        self.stop_old_worker()
-        self.psql("UPDATE stock SET count = 9 WHERE item = 'stale'")
-        self.old.python("[client.approve(one) for one in client.questions()], client.send('event', 'paid')")
-        self.old.python("buy_in_transaction('relayed')")
-        eventually(lambda: self.new.python("client.info('relayed') is not None"))
-        orders = [*WAITING, "relayed", "ended"]
-        assert self.new.python(f"[client.handle(id).result(60) for id in {orders}]") == orders
+    def restart_cluster(self):
+        if self.is_local:
+            cluster = json.loads(self.new.holdfast(*self.cluster_up))
+            self.new.variables |= {"HOLDFAST_STORE": cluster["stores"][0], "HOLDFAST_NODES": ",".join(cluster["nodes"])}
+            assert "NOAUTH" in self.new.output("redis-cli", "-u", self.servers["HOLDFAST_STORE"], "PING")
+
+    def start(self):
+        self.new.holdfast("doctor", "--fail-on", "error")
+        with self.new.worker():
+            self.tokens += [self.new.python("token()") for _ in range(2)]
+            self.new.python("buy.start('late', 'nothing', id='late'), buy.start('person', 'person', id='person')")
+            self.psql("UPDATE stock SET count = 9 WHERE item = 'stale'")
+            self.new.python("[client.approve(one) for one in client.questions()], client.send('event', 'paid')")
+            self.new.python("buy_in_transaction('relayed')")
+            eventually(lambda: self.new.python("client.info('relayed') is not None"))
+            orders = [*WAITING, "relayed", "late", "ended"]
+            assert self.new.python(f"[client.handle(id).result(60) for id in {orders}]") == orders
         assert self.new.python("[stock(item) for item in ('read', 'stale')]") == [4, 8]
         if self.has_archive:
             self.move_to_archive(self.new)
             assert self.archived_runs() >= set(orders)
-            assert self.old.python("client.handle('person').result(60)") == "person"
 
-    def examine(self):
-        self.new.holdfast("doctor", "--fail-on", "error")
-
-    def resume_parked_runs(self):
+    def resume_parked_run(self):
         """The old release has parked the run for a bug. The upgrade must undo nothing, and the repair finishes it."""
         assert self.new.python("[action.name for action in client.info('lend').actions]")[:1] == ["resume"]
-        self.new_worker.terminate()
-        assert self.new_worker.wait(PATIENCE) == 0
         self.new.python("client.resume('lend')")
         assert self.new.python("lending(days=2).run(id='lend')") == 50
         assert self.new.python("client.unfinished()") == []
@@ -163,18 +172,19 @@ class Installation:
 
 STEPS = {
     "Back up your data": Installation.back_up,
-    "Adapt your code": Installation.adapt,
-    "Check your code against the runs that wait": Installation.check_code,
+    "Let the store keep its writes": Installation.repair_store,
+    "Give a replicated store two replicas": Installation.add_replicas,
+    "Adapt your programs": Installation.adapt,
+    "Stop every process of Holdfast": Installation.stop,
     "Install the program, and then the Python package": Installation.install,
-    "Replace the processes one by one": Installation.replace,
-    "Run `holdfast doctor`": Installation.examine,
-    "Resume the runs that are parked": Installation.resume_parked_runs,
+    "Restart each local cluster": Installation.restart_cluster,
+    "Run `holdfast doctor`, and start the processes": Installation.start,
 }
 
 
 def steps_in_changelog():
     text = (HERE.parents[2] / "CHANGELOG.md").read_text()
-    section = text.partition("### Upgrade from 0.7.0")[2].partition("###")[0]
+    section = text.partition("### Upgrade from 0.8.0")[2].partition("###")[0]
     return re.findall(r"^\d+\. \*\*(.+?)\.?\*\*", section, re.MULTILINE)
 
 
@@ -183,13 +193,14 @@ def test_the_sequence_has_the_steps_that_this_test_follows():
 
 
 @pytest.mark.parametrize("has_archive", [False, True], ids=["no archive", "archive"])
-@pytest.mark.parametrize("has_lock_nodes", [False, True], ids=["one server", "lock nodes"])
-def test_runs_that_wait_go_on_and_tokens_grow(has_lock_nodes, has_archive, postgres, tmp_path):
+@pytest.mark.parametrize("is_local", [False, True], ids=["one server of its own", "local cluster with lock nodes"])
+def test_runs_that_wait_go_on_and_tokens_grow(is_local, has_archive, postgres, tmp_path):
     with ExitStack() as stack:
-        shop = Installation(tmp_path, postgres, stack, has_lock_nodes, has_archive)
+        shop = Installation(tmp_path, postgres, stack, is_local, has_archive)
         shop.open_shop()
         for title in steps_in_changelog():
             STEPS[title](shop)
+        shop.resume_parked_run()
 
     assert shop.tokens == sorted(set(shop.tokens))
     orders = [*WAITING, "child-part", "ended", "late", "relayed"]
