@@ -22,6 +22,12 @@ import Testing
         return error.message
     }
 
+    private func paste(_ refusal: String) async throws {
+        var shell = Command("sh", ["-c", String(refusal.split(separator: "`")[1])])
+        shell.output = .null
+        #expect(try await ChildProcess.start(shell).wait().isSuccess)
+    }
+
     private static let risks: [([String], String)] = [
         ([], "crash=accept"), (["--appendonly", "yes"], "power_failure=accept"),
         (safe(but: "--no-appendfsync-on-rewrite", "yes"), "power_failure=accept"),
@@ -60,13 +66,36 @@ import Testing
     @Test func theCommandsOfTheRefusalRepairTheServerUntilItRestartsWithoutThem() async throws {
         try await RedisServer.with(Self.evicting) { server in
             try await withClient(try RedisConfiguration(url: url(server))) { client in
-                var shell = Command("sh", ["-c", String(try await refusal(client).split(separator: "`")[1])])
-                shell.output = .null
-                #expect(try await ChildProcess.start(shell).wait().isSuccess)
+                try await paste(try await refusal(client))
                 #expect(try await client.run(script, keys: ["n"]).integer == 1)
                 try await server.restart()
                 try await client.send(RedisCommand("PING").idempotent)
                 #expect(try await refusal(client).contains("no append-only file"))
+            }
+        }
+    }
+
+    @Test(arguments: [true, false]) func aRepairLastsThroughARestart(hasFile: Bool) throws {
+        let info = [
+            "aof_enabled": "0", "maxmemory": "0", "maxmemory_policy": "noeviction", "role": "master",
+            "config_file": hasFile ? "/etc/redis.conf" : "",
+        ]
+        let store = try RedisConfiguration(url: "redis://a")
+        let promise = StorePromise(
+            StoreSettings(info: info, replies: [nil, .integer(0)]), store, isReplicatedShard: false)
+        let remedy = try #require(promise.refusal(of: store)).remedy
+        #expect(remedy.contains("done && redis-cli -h a -p 6379 CONFIG REWRITE") == hasFile)
+        #expect(remedy.contains("add `--appendonly yes --appendfsync always` to the command") != hasFile)
+    }
+
+    @Test func noWriteIsAcknowledgedBeforeTheFirstFileExists() async throws {
+        try await RedisServer.with(["--appendfsync", "always", "--rdb-key-save-delay", "1000000"]) { server in
+            try await withClient(try RedisConfiguration(url: url(server))) { client in
+                try await client.send(RedisCommand("SET", "earlier", "1"))
+                try await client.send(RedisCommand("CONFIG", "SET", "appendonly", "yes"))
+                try await eventually { (try? await client.run(script, keys: ["n"])) != nil }
+                let info = try await client.send(RedisCommand("INFO", "persistence")).text ?? ""
+                #expect(info.contains("aof_rewrite_in_progress:0"))
             }
         }
     }

@@ -68,9 +68,10 @@ extension StoreDiagnosis {
         if let memory = settings.memory, memory.evictionPolicy == nil { judgeMemory(memory.usedShare ?? 0) }
         promise =
             switch fsync {
-            case _ where requiredReplicas > 0: promotion.isComplete ? .replicated : .unknown
+            case _ where requiredReplicas > 0: promotion.isComplete && !replicas.isEmpty ? .replicated : .unknown
             case _ where !replicas.isEmpty || !sentinels.isEmpty: .asynchronous
             case nil: .unknown
+            case _ where settings.isInFirstRewrite: .unknown
             case "always" where settings.skipsFsyncInRewrites == false: .synced
             case "off": .volatile
             default: .persisted

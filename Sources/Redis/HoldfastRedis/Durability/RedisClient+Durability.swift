@@ -4,6 +4,8 @@ import Synchronization
 extension RedisClient {
     /// An operator can change the settings of a running server, so a reading counts only for this long.
     private static let settingsLifetime: Duration = .seconds(10)
+    /// A new server rewrites its file for the first time at 64 MB or in an erasure. That must not fail any work.
+    private static let rewritePatience: Duration = .seconds(10)
 
     /// Refuses a store that could lose acknowledged writes. Calls of ``RedisScript/durable`` scripts do that too.
     /// - Throws: `handshakeRefused`, or why there is no connection.
@@ -24,12 +26,14 @@ extension RedisClient {
             return false
         }
         if isKnownSafe { return }
-        let settings: StoreSettings
-        do { settings = try await readSettings(on: connection).settings } catch { throw error.asNotSent() }
-        let promise = link.promise(of: settings)
+        var promise = try await readPromise(on: connection)
+        while promise.isPending, now.duration(to: runtime.now) < Self.rewritePatience {
+            do { try await runtime.sleep(for: .milliseconds(50)) } catch { throw cancelled.asNotSent() }
+            promise = try await readPromise(on: connection)
+        }
         if promise.replicas > 0 {
             let raised = Promise<Void>()
-            strand.execute { [link] in
+            strand.execute { [link, promise] in
                 link.raiseBarrier(on: connection.pipeline, replicas: promise.replicas)
                 raised.resolveVoid()
             }
@@ -42,6 +46,13 @@ extension RedisClient {
         var error = RedisError(.handshakeRefused, .notSent, "\(refusal.cause): \(refusal.remedy)", server: server)
         error.source = .settings
         throw error
+    }
+
+    private func readPromise(on connection: Link.ReadyConnection) async throws(RedisError) -> StorePromise {
+        do {
+            let settings = try await readSettings(on: connection).settings
+            return StorePromise(settings, link.configuration, isReplicatedShard: link.isReplicatedShard)
+        } catch { throw error.asNotSent() }
     }
 
     /// - Parameter store: The store to which this server belongs, if this client talks to the server directly.
@@ -61,10 +72,6 @@ extension RedisClient {
 }
 
 extension Link {
-    func promise(of settings: StoreSettings) -> StorePromise {
-        StorePromise(settings, configuration, isReplicatedShard: isReplicatedShard)
-    }
-
     var isReplicatedShard: Bool { watch?.promotion(for: configuration).hasReplicas == true }
 
     /// On the strand only.

@@ -15,6 +15,7 @@ struct StorePromise: Sendable, Hashable {
     let replicas: Int
     /// The risks that the URL does not accept. A store with such a risk gets no new work.
     let risks: [Risk]
+    private let hasConfigurationFile: Bool
 
     /// - Parameter isReplicatedShard: Whether a Redis Cluster lists replicas of the server, even ones that are down.
     init(_ settings: StoreSettings, _ configuration: RedisConfiguration, isReplicatedShard: Bool) {
@@ -46,8 +47,15 @@ struct StorePromise: Sendable, Hashable {
             risks.append(Risk(cause: cause, repairs: allow("+info +exists '~holdfast:*'"), option: "replicas=0"))
         }
         self.risks = risks
+        hasConfigurationFile = settings.hasConfigurationFile ?? true
     }
 
+    /// Whether the only risk ends by itself, as soon as the server has written its data.
+    var isPending: Bool { risks == [Self.firstRewrite] }
+
+    private static let turnFileOn: String = "CONFIG SET appendonly yes"
+    private static let firstRewrite: Risk = Risk(
+        cause: "it is still writing its first append-only file", repairs: [], option: crash)
     private static let crash: String = "crash=accept"
     private static let powerFailure: String = "power_failure=accept"
     private static let eviction: String = "eviction=accept"
@@ -63,8 +71,9 @@ struct StorePromise: Sendable, Hashable {
         }
         guard hasFile else {
             let cause = "it has no append-only file, so a crash loses its newest data"
-            return Risk(cause: cause, repairs: ["CONFIG SET appendonly yes"] + repairs, option: crash)
+            return Risk(cause: cause, repairs: [turnFileOn] + repairs, option: crash)
         }
+        if settings.isInFirstRewrite { return firstRewrite }
         if configuration.acceptsPowerFailure { return nil }
         guard let fsync = settings.fsync, settings.skipsFsyncInRewrites != nil else {
             return Risk(cause: "it hides when it syncs its append-only file", repairs: allowance, option: powerFailure)
@@ -79,15 +88,33 @@ struct StorePromise: Sendable, Hashable {
     /// - Parameter store: The configuration, with the address of the primary.
     func refusal(of store: RedisConfiguration) -> (cause: String, remedy: String)? {
         guard !risks.isEmpty else { return nil }
-        var repairs: [String] = []
-        for repair in risks.flatMap(\.repairs) where !repairs.contains(repair) { repairs.append(repair) }
-        // Redis refuses CONFIG REWRITE without a file, so it comes last.
-        let commands = (repairs + ["CONFIG REWRITE"]).map(store.shellCommand).joined(separator: " && ")
-        let servers = replicas > 0 || store.partition != nil ? "each of its servers" : "the server"
         return (
             "the store takes no new work, because " + risks.map(\.cause).joined(separator: ", and "),
-            "change \(servers) with `\(commands)`, or accept the risk with the URL "
-                + "'\(store.shownURL(adding: risks.map(\.option)))'"
+            "\(repair(of: store)), or accept the risk with the URL '\(store.shownURL(adding: risks.map(\.option)))'"
         )
+    }
+
+    private func repair(of store: RedisConfiguration) -> String {
+        if isPending { return "wait until it has finished" }
+        var repairs: [String] = []
+        for repair in risks.flatMap(\.repairs) where !repairs.contains(repair) { repairs.append(repair) }
+        let change = "change " + (replicas > 0 || store.partition != nil ? "each of its servers" : "the server")
+        var commands = repairs.map(store.shellCommand)
+        let options = repairs.filter { $0.hasPrefix("CONFIG SET ") }.map { $0.replacing("CONFIG SET ", with: "--") }
+        guard hasConfigurationFile else {
+            let start =
+                options.isEmpty ? "" : " and add `\(options.joined(separator: " "))` to the command that starts it"
+            let reason = options.isEmpty ? "" : " (it has no configuration file, so a restart would undo the change)"
+            return "\(change) with `\(commands.joined(separator: " && "))`\(start)\(reason)"
+        }
+        if repairs.contains(Self.turnFileOn) || risks.contains(Self.firstRewrite) {
+            // A server that is told to load a file which it has not written yet starts empty.
+            let info = store.shellCommand("INFO persistence")
+            let prompt = info.contains("--askpass") ? " | tee /dev/tty" : ""
+            commands.append(
+                "while \(info)\(prompt) | grep -Eq 'aof_rewrite_(in_progress|scheduled):1'; do sleep 1; done")
+        }
+        commands.append(store.shellCommand("CONFIG REWRITE"))
+        return "\(change) with `\(commands.joined(separator: " && "))`"
     }
 }

@@ -1,6 +1,11 @@
 /// The settings that decide whether a server keeps its writes. A property is nil if the server hides it.
 struct StoreSettings: Sendable, Hashable {
     var hasAppendOnlyFile: Bool?
+    /// Whether the first rewrite of the append-only file is under way. If `CONFIG SET` has turned the file on, none
+    /// exists before that rewrite ends. `INFO` does not tell that case from a server that has started empty.
+    var isInFirstRewrite: Bool
+    /// False if the server was started without one, so that a restart undoes `CONFIG SET`.
+    var hasConfigurationFile: Bool?
     var fsync: String?
     var skipsFsyncInRewrites: Bool?
     var memory: ServerMemory?
@@ -21,6 +26,10 @@ struct StoreSettings: Sendable, Hashable {
     init(info: [String: String], replies: [RedisReply?]) {
         let configuration = replies[0]?.fields ?? [:]
         hasAppendOnlyFile = info["aof_enabled"].map { $0 == "1" } ?? configuration["appendonly"].map { $0 == "yes" }
+        isInFirstRewrite =
+            info["aof_base_size"] == "0"
+            && [info["aof_rewrite_in_progress"], info["aof_rewrite_scheduled"]].contains("1")
+        hasConfigurationFile = info["config_file"].map { !$0.isEmpty }
         fsync = configuration["appendfsync"]
         skipsFsyncInRewrites = configuration["no-appendfsync-on-rewrite"].map { $0 == "yes" }
         memory = info["maxmemory_policy"] == nil || info["maxmemory"] == nil ? nil : ServerMemory(fields: info)
