@@ -29,8 +29,13 @@ struct ClusterState: Codable, Equatable {
     var hasBundledServer: Bool?
     /// Nil for throw-away servers, and for a cluster that a release before 0.9.0 has started last.
     var password: String?
+    /// Nil unless the servers are thrown away after a test.
+    var isThrowAway: Bool?
 
-    var access: LocalAccess { LocalAccess(password: password, storeFsync: storeFsync) }
+    /// Before 0.9.0, `everysec` was the default. So only a newer state shows that its user has accepted that risk.
+    var access: LocalAccess {
+        LocalAccess(password: password, storeFsync: password != nil || isThrowAway == true ? storeFsync : .always)
+    }
 
     /// The numbers of servers and their fsync settings.
     func configuration(directory: String) -> ClusterConfiguration {

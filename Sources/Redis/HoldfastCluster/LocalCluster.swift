@@ -76,7 +76,8 @@ public final class LocalCluster: Sendable {
                         name: member.name, role: member.role, port: state.port, process: state.process?.identity)
                 }
             }, shards: shards, partitions: partitions, isOnDemand: configuration.isOnDemand ? true : nil,
-            hasBundledServer: isValkeys ? true : nil, password: access.password)
+            hasBundledServer: isValkeys ? true : nil, password: access.password,
+            isThrowAway: access.password == nil ? true : nil)
         try recording.withLock { _ throws(ClusterError) in try state.save(to: directory) }
     }
 }

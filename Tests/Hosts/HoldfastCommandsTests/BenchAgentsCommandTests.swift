@@ -28,7 +28,7 @@ import Testing
         let report = try JSONDecoder().decode(Report.self, from: Data(outcome.output.utf8))
         #expect(report.runs.map { "\($0.place) \($0.callers)" } == ["caller 1", "caller 32", "worker 1", "worker 32"])
         #expect(report.runs.allSatisfy { $0.completed > 0 && $0.commands_per_run > 3 })
-        #expect(report.ratios.first?.load.hasSuffix("fsync everysec, 5 lock nodes, 1 ms away") == true)
+        #expect(report.ratios.first?.load.hasSuffix("fsync always, 5 lock nodes, 1 ms away") == true)
     }
 
     @Test(arguments: [["--seconds", "1"], ["--whole-runs", "--graph"], ["--whole-runs", "--steps", "50"]])
