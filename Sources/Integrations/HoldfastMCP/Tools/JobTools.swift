@@ -110,7 +110,7 @@ struct JobTools: Sendable {
         do { return try await body() } catch {
             switch error.code {
             case .noSuchJob: throw .refused("\(error.message); start it with start_job")
-            case .redis: throw .outcomeUnknown(error.message)
+            case .redis where error.redis?.outcome != .notSent: throw .outcomeUnknown(error.message)
             default: throw .refused(error.message)
             }
         }

@@ -27,7 +27,8 @@ extension JobScripts {
               out[#out + 1] = verdict
             end
             return out
-            """)
+            """
+    ).durable
 
     static let findLost: RedisScript = RedisScript(
         name: "findLost", names: Lua.names,
@@ -76,5 +77,6 @@ extension JobScripts {
               if counts[verdict] then counts[verdict] = counts[verdict] + 1 end
             end
             return { counts.requeued, counts.missing, counts.doubled }
-            """)
+            """
+    ).durable
 }
