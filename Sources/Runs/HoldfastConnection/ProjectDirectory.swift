@@ -80,6 +80,17 @@ package enum ProjectDirectory {
         return isFoundFromProgram || access(own.folder.path, W_OK) != 0 ? local : own.path
     }
 
+    /// The file that decides a program's store: its main file, unless only the code that uses Holdfast has a project.
+    /// That is so for an installed application, and under a script that only starts the application.
+    package static func program(main: String?, importer: String?, home: String?) -> String? {
+        func search(_ file: String?) -> Search? {
+            file.flatMap { folder(of: $0, from: "/") }.map { Search(from: $0, home: home) }
+        }
+        guard search(main)?.isProject != true, let found = search(importer) else { return main }
+        // A repository is not enough, because pyenv keeps the packages of all projects in one.
+        return found.hasCluster || exists("pyproject.toml", in: found.folder) ? importer : main
+    }
+
     /// Nil if there is no such program, or if other users could put a cluster beside it.
     private static func folder(of program: String, from start: String) -> URL? {
         let path = resolved(program.hasPrefix("/") ? program : "\(start)/\(program)")

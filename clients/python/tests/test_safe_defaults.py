@@ -71,7 +71,8 @@ def test_a_store_that_could_lose_work_gets_none_until_that_is_accepted(own_store
             with pytest.raises(hf.Unavailable, match=f"takes no new work.*CONFIG SET.*:PASSWORD@.*{option}'"):
                 work(client)
     assert effects == []
-    for words in (["enqueue", "later", "holdfast.echo", "3"], ["doctor", "--fail-on", "error"]):
+    commands = ("enqueue later holdfast.echo 3", "failed requeue default --all", "doctor --fail-on error")
+    for words in map(str.split, commands):
         ended = subprocess.run([find_program(), *words, "--store", url], capture_output=True, text=True, check=False)
         assert ended.returncode != 0
         assert option in ended.stdout + ended.stderr
@@ -114,6 +115,30 @@ def test_a_program_pays_once_wherever_it_is_started(project, tmp_path):
         refused = cron.start(sys.executable, project.path / "pay.py").communicate(timeout=PATIENCE)
         assert refused[0] == ""
         assert "Choose one with HOLDFAST_DIR" in refused[1]
+
+
+@pytest.mark.parametrize("folder", [".", ".venv/lib/site-packages"], ids=["plain", "installed"])
+def test_a_script_that_only_starts_the_application_gets_its_store(project, tmp_path, folder):
+    (project.path / folder).mkdir(parents=True, exist_ok=True)
+    (project.path / folder / "pay.py").write_text(PAY)
+    path = f"{project.path / folder}:{os.environ['PYTHONPATH']}"
+    with contextlib.closing(Project(tmp_path / "cron")) as cron:
+        (cron.path / "nightly.py").write_text("import pay")
+        starts = [(cron, ["nightly.py"]), (cron, ["-m", "pay"]), (project, ["-m", "pay"])]
+        outputs = [succeeded(place.start(sys.executable, *words, PYTHONPATH=path)).stdout for place, words in starts]
+        assert outputs == ["paid\n", "", ""]
+
+
+def test_a_running_cluster_of_an_earlier_release_has_accepted_no_risk(project):
+    succeeded(project.start(find_program(), "cluster", "up", "--nodes", "0"))
+    state = json.loads((project.directory / "cluster.json").read_text())
+    with redis.Redis(port=state["members"][0]["port"], password=state.pop("password")) as server:
+        server.config_set("appendfsync", "everysec")
+        server.config_set("requirepass", "")
+    (project.directory / "cluster.json").write_text(json.dumps(state | {"storeFsync": "everysec"}))
+    assert "takes no new work" in project.holdfast("enqueue", "default", "holdfast.echo", "1").stderr
+    succeeded(project.start(find_program(), "cluster", "up"))
+    assert project.holdfast("enqueue", "default", "holdfast.echo", "1").returncode == 0
 
 
 def test_an_agent_file_has_the_store_of_its_project(project, tmp_path):

@@ -37,8 +37,13 @@ struct BridgeCommand: AsyncParsableCommand, ProgramRunner {
             """)
 
     /// The parent's main file, whose project has the embedded cluster.
-    @Option(name: .customLong("main-file"), help: .private)
-    var program: String?
+    @Option(help: .private) var mainFile: String?
+    /// The parent's file that has imported the client.
+    @Option(help: .private) var importingFile: String?
+
+    var program: String? {
+        ProjectDirectory.program(main: mainFile, importer: importingFile, home: Environment.variable("HOME"))
+    }
 
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var retention: RetentionOptions

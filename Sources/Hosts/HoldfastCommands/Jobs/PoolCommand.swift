@@ -4,7 +4,7 @@ import HoldfastPrograms
 import HoldfastProcess
 import HoldfastRuntime
 
-struct PoolCommand: AsyncParsableCommand {
+struct PoolCommand: AsyncParsableCommand, ProgramRunner {
     static let configuration = CommandConfiguration(
         commandName: "pool", abstract: "Run several worker processes, and restart those that die.",
         discussion: """
@@ -49,6 +49,8 @@ struct PoolCommand: AsyncParsableCommand {
             throw ValidationError("--metrics-port must not be 0, and must leave a port for each worker.")
         }
     }
+
+    var program: String? { options.queues.first(where: options.isAgentPath) }
 
     func run() async throws {
         let runtime = LiveRuntime()

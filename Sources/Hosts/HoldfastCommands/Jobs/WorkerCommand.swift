@@ -3,7 +3,7 @@ import HoldfastConnection
 import HoldfastJobs
 import HoldfastPrograms
 
-struct WorkerCommand: AsyncParsableCommand {
+struct WorkerCommand: AsyncParsableCommand, ProgramRunner {
     static let configuration = CommandConfiguration(
         commandName: "worker",
         abstract: "Run jobs from queues.",
@@ -46,6 +46,8 @@ struct WorkerCommand: AsyncParsableCommand {
     @OptionGroup var metrics: MetricsOptions
     @OptionGroup var connection: ConnectionOptions
     @OptionGroup var output: OutputOptions
+
+    var program: String? { options.queues.first(where: options.isAgentPath) }
 
     func run() async throws {
         try await connection.withWitness(try options.registry(ProgramHandlers())) { handlers in

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping
 
-from .._main_file import MAIN_FILE
+from .._main_file import PROGRAM_OPTIONS
 from ..errors import Invalid
 
 Setting = str | os.PathLike[str] | None
@@ -44,8 +44,7 @@ class Settings:
     def options(self) -> list[str]:
         """The options of the child process. It warns of a password that it does not use only if that is an option."""
         names: list[str] = [name for name in self._given if name not in _IN_VARIABLES]
-        program: list[str] = [f"--main-file={MAIN_FILE}"] if MAIN_FILE else []
-        return [f"--{name.replace('_', '-')}={self._given[name]}" for name in names] + program
+        return [f"--{name.replace('_', '-')}={self._given[name]}" for name in names] + PROGRAM_OPTIONS
 
     @property
     def names_servers(self) -> bool:
