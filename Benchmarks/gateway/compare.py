@@ -12,7 +12,6 @@ import asyncio
 import contextlib
 import json
 import os
-import os
 import re
 import resource
 import secrets

@@ -38,12 +38,11 @@ def contestants(holdfast: str, steps: int, stack: ExitStack) -> dict[str, list[s
 
     own = [holdfast, "bench", "agents", "--json", "--steps", str(steps)]
     # The servers of `holdfast cluster up`. Their lock nodes switch the witness on.
-    usual = [*own, "--nodes", "5", "--fsync", "everysec"]
+    usual = [*own, "--nodes", "5"]
     database = stack.enter_context(local_servers.postgresql())
     commands = {
         "Holdfast, agent": usual,
         "Holdfast, graph": [*usual, "--graph"],
-        "Holdfast, agent, synced store": [*own, "--nodes", "5", "--fsync", "always"],
         f"LangGraph {version('langgraph')}, SQLite": script("langgraph"),
         f"DBOS {version('dbos')}, SQLite": script("dbos"),
         f"DBOS {version('dbos')}, PostgreSQL": [*script("dbos"), "--database", database],
