@@ -21,7 +21,8 @@ def gateway(launch):
 
     def ask(path, body=None):
         data = None if body is None else json.dumps(body).encode()
-        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {os.environ['HOLDFAST_GATEWAY_TOKEN']}"}
+        token = os.environ["HOLDFAST_GATEWAY_TOKEN"]
+        headers = {"Content-Type": "application/json", "Authorization": f"Bearer {token}"}
         request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", data, headers)
         try:
             with urllib.request.urlopen(request, timeout=PATIENCE) as reply:

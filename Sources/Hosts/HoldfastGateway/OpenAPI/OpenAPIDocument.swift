@@ -3,7 +3,6 @@ import HoldfastAgents
 
 /// Describes endpoints as an OpenAPI 3.1 document (https://spec.openapis.org/oas/v3.1.1.html).
 enum OpenAPIDocument {
-    /// - Parameter needsToken: Whether clients must have a token.
     static func json(_ endpoints: [Endpoint], under base: BasePath) -> JSONValue {
         var paths: [String: [String: JSONValue]] = [:]
         for endpoint in endpoints where endpoint.group != nil {

@@ -62,10 +62,10 @@ def servers(sample, name, *options):
 
 @contextmanager
 def embedded(sample):
-    """Nothing names servers, so the first request starts those in the folder `.holdfast`."""
+    """No server runs, so the first request starts those in the folder `.holdfast`, which is outside this project."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.chdir(sample)
-        for variable in "HOLDFAST_NODES", "HOLDFAST_STORE", "HOLDFAST_DIR", "HOLDFAST_EMBEDDED":
+        patch.setenv("HOLDFAST_DIR", str(sample / ".holdfast"))
+        for variable in "HOLDFAST_NODES", "HOLDFAST_STORE", "HOLDFAST_EMBEDDED":
             patch.delenv(variable, raising=False)
         try:
             with application(sample):
