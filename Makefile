@@ -194,9 +194,10 @@ fuzz: setup-tools ## look for inputs that break a parser: TARGET=agent-file, or 
 	@TARGET="$(TARGET)" INPUT="$(INPUT)" SECONDS_EACH="$(SECONDS_EACH)" scripts/fuzz.sh
 
 record-release: RELEASE = $(shell git rev-parse --short HEAD)
-record-release: setup ## record what this commit promises in Tests/Released, beside older releases; RELEASE=name
+record-release: setup ## record the interface of this commit and a sample of its data in Tests/Released; RELEASE=name
 	@HOLDFAST_RECORD_RELEASE="$(or $(RELEASE),$(error name the release: RELEASE=…))" \
 		$(MAKE) --no-print-directory check-released
+	@cp Sources/Hosts/HoldfastCommands/VERSION Tests/Released/Interface/VERSION
 
 compare-rq: setup-tools ## the same kills and freezes to workers of Python's rq and to ours, in one table
 	@scripts/venv.sh rq

@@ -5,17 +5,14 @@ import Testing
 @Suite("Clients of a released bridge keep working", .timeLimit(.minutes(5))) struct BridgeConversationTests {
     private static let name: String = "bridge.txt"
 
-    @Test(arguments: Baseline.releases(with: name)) func releasedRequestsGetTheirReplies(_ release: String) async throws
-    {
-        #expect(try await difference(from: Baseline.file(Self.name, of: release)) == "")
-    }
-
     /// A release promises every field that it sends, so its conversation must name them all.
-    @Test func todaysConversationHolds() async throws {
+    @Test func theReleasedConversationAndTodaysHold() async throws {
+        let released: URL = Baseline.interface.appending(path: Self.name)
+        try #require(try await difference(from: released) == "")
         let conversation: URL = PythonScript.directory.appending(path: Self.name)
-        let file: URL? = try Baseline.fileToRecord(Self.name)
-        try #require(try await difference(from: conversation, file == nil ? [] : ["--exact"]) == "")
-        if let file { try Data(contentsOf: conversation).write(to: file) }
+        let isRecording: Bool = Baseline.recording != nil
+        try #require(try await difference(from: conversation, isRecording ? ["--exact"] : []) == "")
+        if isRecording { try Data(contentsOf: conversation).write(to: released) }
     }
 
     @Test(arguments: [

@@ -97,14 +97,28 @@ import Testing
         #expect(try breaks(line, replacements) == [])
     }
 
-    @Test func aCorrectionNeedsItsReason() throws {
+    @Test func aBreakPassesOnlyWithAStepOfItsUpgrade() throws {
         let found = try breaks("let token: Int", [])
         let name = "area, struct Lease: let token: Int"
-        let corrections = try Corrections(text: "# comment\n\(name) because it was never set\n")
-        #expect(corrections.unexplained(found) == [] && corrections.idle(found, of: "area") == [])
-        #expect(corrections.unexplained([]) == [] && corrections.idle([], of: "area") == [name])
-        #expect(throws: CorrectionError.self) { try Corrections(text: "\(name) because wrong") }
-        #expect(throws: CorrectionError.self) { try Corrections(text: name) }
+        func steps(_ text: String) -> UpgradeSteps {
+            UpgradeSteps(changelog: text.replacing("NOTE", with: "<!-- breaks: \(name) -->"), from: "0.8.0")
+        }
+        let told = steps("### Upgrade from 0.8.0\n\n1. **Use `fence`.**\n   NOTE\n")
+        #expect(told.unexplained(found) == [] && told.idle(found, of: "area") == [])
+        #expect(told.idle([], of: "area") == [name])
+        for text in ["7.0\n1. Do.\n   NOTE", "8.0\n   NOTE", "8.0\n1. Do.\n### Else\n   NOTE"] {
+            #expect(steps("### Upgrade from 0." + text).unexplained(found) == found)
+        }
+    }
+
+    @Test func onlyWhatTheManualShowsIsPromised() {
+        let modules = [
+            "A": "struct Lock\n    func acquire() -> Lease\n    func inspect() -> Probe\n    init()\n",
+            "B": "enum Lease: Sendable\n    needs case lost\n    var token: Int\nstruct Probe\n    var token: Int\n",
+        ]
+        let shown = Manual(text: "Lock().acquire().token").shown(modules.mapValues { Interface(text: $0) })
+        #expect(shown["A"]?.text == "struct Lock\n    func acquire() -> Lease\n    init()\n")
+        #expect(shown["B"]?.text == "enum Lease: Sendable\n    needs case lost\n    var token: Int\n")
     }
 
     @Test func aRenamedTypeIsFoundByItsAlias() throws {

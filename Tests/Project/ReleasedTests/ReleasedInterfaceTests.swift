@@ -3,7 +3,7 @@ import HoldfastAgentFiles
 import TestWorld
 import Testing
 
-/// The present build beside the promises of all releases in `Tests/Released`.
+/// The present build beside the interface of the last release.
 @Suite("What is released stays usable") struct ReleasedInterfaceTests {
     @Test func publicDeclarations() async throws {
         let package = try Package()
@@ -12,6 +12,8 @@ import Testing
             var graphs: [String: [SymbolGraph]] = [:]
             for module in package.modules { graphs[module] = try await modules.graphs(of: module, in: directory) }
             let aliases = Array(graphs.values.joined()).aliases
+            var present: [String: Interface] = [:]
+            var reachable: [String: Interface] = [:]
             for area in package.modules.union(Baseline.areas(in: "API")).sorted() {
                 var own = graphs[area] ?? []
                 for type in own.isEmpty ? [] : try Package.exportedTypes(of: area) {
@@ -23,15 +25,20 @@ import Testing
                     }
                 }
                 let exported = package.exported[area] ?? []
-                var present = Interface(own)
-                var reachable = Interface(own, exporting: exported.flatMap { graphs[$0] ?? [] })
+                present[area] = Interface(own)
+                reachable[area] = Interface(own, exporting: exported.flatMap { graphs[$0] ?? [] })
                 if package.libraries.contains(area) {
-                    present.add(exported, at: "import \(area)")
-                    reachable.add(exported, at: "import \(area)")
+                    present[area]?.add(exported, at: "import \(area)")
+                    reachable[area]?.add(exported, at: "import \(area)")
                 }
+            }
+            // Only a recording needs the present manual, because the snapshot has only what its own manual showed.
+            let promised = Baseline.recording == nil ? present : try Manual(in: Baseline.root).shown(present)
+            let compiler = graphs.values.joined().first?.metadata.compiler ?? "nobody"
+            for (area, interface) in promised {
                 try Baseline.check(
-                    present, reachable: reachable, of: area, in: "API",
-                    speller: own.first?.metadata.compiler ?? "nobody", aliases: aliases, serves: Declaration.serves)
+                    interface, reachable: reachable[area], of: area, in: "API", speller: compiler, aliases: aliases,
+                    serves: Declaration.serves)
             }
         }
     }

@@ -23,7 +23,7 @@ import Testing
         }
     }
 
-    /// During an upgrade, workers of a release continue the runs of today's. Scripts and clients read our answers.
+    /// A change of what is stored needs an upgrade step. Scripts and clients read our answers.
     @Test func releasedReadersFindWhatTheyKnow() async throws {
         try await withTemporaryDirectory { directory in
             try await Sample.make(in: directory) { sample in

@@ -26,7 +26,7 @@ import Testing
         }
     }
 
-    /// During an upgrade, processes of a release read what those of today write. Scripts read our reports.
+    /// A change of what is stored needs an upgrade step. Scripts read our reports.
     @Test func releasedReadersFindWhatTheyKnow() async throws {
         try await withTemporaryDirectory { directory in
             try await Sample.make(in: directory) { sample in

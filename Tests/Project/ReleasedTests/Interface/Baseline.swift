@@ -2,34 +2,34 @@ import Checkout
 import Foundation
 import Testing
 
-/// The promises of all releases. Each has a folder in `Tests/Released`, with a text file for each area and with
-/// archives of the data that it stored.
+/// The promises in `Tests/Released`: the interface of the last release, and a folder with the data of each release.
 enum Baseline {
     static let root = Checkout.root
     private static let directory = root.appending(path: "Tests/Released")
-    private static let corrected = directory.appending(path: "corrected.txt")
+    /// The folder with a text file for each area of the last release.
+    static let interface = directory.appending(path: "Interface")
 
     /// The name under which `make record-release` records the present build. Nil in every other run.
     static let recording = ProcessInfo.processInfo.environment["HOLDFAST_RECORD_RELEASE"]
-
-    /// The names of the releases, without the one that is being recorded.
-    static let releases = names(in: directory).filter { $0 != corrected.lastPathComponent && $0 != recording }
 
     static func file(_ name: String, of release: String) -> URL {
         directory.appending(path: release).appending(path: name)
     }
 
-    /// The releases that have a file. Older ones lack what was added later.
+    /// The releases that have a file, without the one that is being recorded. Older ones lack what was added later.
     static func releases(with name: String) -> [String] {
-        releases.filter { FileManager.default.fileExists(atPath: file(name, of: $0).path) }
+        names(in: directory).filter {
+            $0 != recording && FileManager.default.fileExists(atPath: file(name, of: $0).path)
+        }
     }
 
-    /// The areas that any release has in a folder.
+    /// The areas that the last release has in a folder.
     static func areas(in folder: String) -> Set<String> {
-        Set(releases.flatMap { names(in: file(folder, of: $0)) }.map { String($0.prefix { $0 != "." }) })
+        Set(names(in: interface.appending(path: folder)).map { String($0.prefix { $0 != "." }) })
     }
 
-    /// Fails if `present` breaks what any release has promised in an area. Records it if a release is being recorded.
+    /// Fails if `present` breaks what the last release has promised in an area, unless the changelog has an upgrade
+    /// step for that. Records it if a release is being recorded.
     ///
     /// - Parameters:
     ///   - reachable: All that users of the area can reach, if that is more than `present`. It is compared, but not
@@ -43,32 +43,25 @@ enum Baseline {
         aliases: [String: String] = [:], serves: (_ present: String, _ released: String) -> Bool = { $0 == $1 },
         sourceLocation: SourceLocation = #_sourceLocation
     ) throws {
-        let name = "\(folder)/\(area).txt"
+        let file = interface.appending(path: "\(folder)/\(area).txt").standardized
         let head = "# \(area), in the words of \(speller)\n"
-        let corrections = try Corrections(text: text(of: corrected))
-        let compared = try (reachable ?? present).resolving(aliases)
-        var all: [Break] = []
-        var isKept = true
-        for release in releases(with: name) {
-            let released = try text(of: file(name, of: release))
-            let breaks = try Interface(text: released).resolving(aliases).breaks(in: compared, of: area, serves: serves)
-            all += breaks
-            let unexplained = corrections.unexplained(breaks).filter { released.hasPrefix(head) || !$0.isRespelled }
-            if unexplained.isEmpty { continue }
-            isKept = false
+        let release = try text(of: interface.appending(path: "VERSION")).trimmingCharacters(in: .newlines)
+        let steps = UpgradeSteps(changelog: try text(of: root.appending(path: "CHANGELOG.md")), from: release)
+        let released = areas(in: folder).contains(area) ? try text(of: file) : ""
+        let breaks = try Interface(text: released).resolving(aliases)
+            .breaks(in: (reachable ?? present).resolving(aliases), of: area, serves: serves)
+        let unexplained = steps.unexplained(breaks).filter { released.hasPrefix(head) || !$0.isRespelled }
+        for name in steps.idle(breaks, of: area) {
+            Issue.record("not broken: remove it from CHANGELOG.md: \(name)", sourceLocation: sourceLocation)
+        }
+        if !unexplained.isEmpty {
             Issue.record(
                 """
-                Others rely on the release \(release):
+                Programs for \(release) rely on this:
                 \(unexplained.map { "    \($0)" }.joined(separator: "\n"))
-                Keep it working beside what is new. If the released result was wrong, say so in \
-                Tests/Released/corrected.txt, as CONTRIBUTING.md describes it.
+                If users gain from the break, give it an upgrade step in CHANGELOG.md, as CONTRIBUTING.md describes it.
                 """, sourceLocation: sourceLocation)
-        }
-        for name in corrections.idle(all, of: area) {
-            Issue.record(
-                "not broken: remove it from Tests/Released/corrected.txt: \(name)", sourceLocation: sourceLocation)
-        }
-        if isKept, let file = try fileToRecord(name) {
+        } else if recording != nil {
             try (head + present.text).write(to: file, atomically: true, encoding: .utf8)
         }
     }

@@ -1,6 +1,6 @@
 /// Something that was released and is gone or has changed, or a demand that is new.
 struct Break: Hashable, Sendable, CustomStringConvertible {
-    /// Names it in one line: in the message, and in `Tests/Released/corrected.txt`.
+    /// Names it in one line: in the message, and in the changelog's ``UpgradeSteps``.
     var name: String
     var explanation: String
     /// Whether there is something of the same name still, or was before.

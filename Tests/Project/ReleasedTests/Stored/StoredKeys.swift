@@ -3,8 +3,7 @@ import HoldfastLocks
 import HoldfastRedis
 
 extension Interface {
-    /// The keys on the servers of a sample: keys are places; their fields, members or values are lines. During an
-    /// upgrade, processes of the last release read them while those of today write them, so nothing may be missing.
+    /// The keys on the servers of a sample: keys are places; their fields, members or values are lines.
     init(keysOf sample: Sample) async throws {
         for server in sample.locks.configuration.nodes + [sample.store.configuration] {
             let client = RedisClient(server)
