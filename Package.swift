@@ -226,7 +226,6 @@ add(
                 "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis", "HoldfastResources",
                 "HoldfastRuntime", "HoldfastValues",
             ]),
-        module("HoldfastCompatibility", ["HoldfastAgents"]),
         module(
             "HoldfastConnection",
             [
@@ -236,8 +235,8 @@ add(
         module(
             "Holdfast",
             [
-                "HoldfastAgents", "HoldfastCompatibility", "HoldfastConnection", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastRedis", "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
+                "HoldfastAgents", "HoldfastConnection", "HoldfastJobs", "HoldfastLocks", "HoldfastRedis",
+                "HoldfastResources", "HoldfastRuntime", "HoldfastWorkflows",
             ]),
         module(
             "HoldfastTesting",

@@ -22,7 +22,7 @@ extra:
   # offline_search.py writes it. With this name, the theme does not load its own from a CDN.
   polyfills: [assets/no-iframe-worker.js]
 
-hooks: [scripts/site/repository_links.py, scripts/site/offline_search.py, scripts/site/redirects.py]
+hooks: [scripts/site/repository_links.py, scripts/site/offline_search.py]
 markdown_extensions:
   - toc: {permalink: true}
   - pymdownx.highlight

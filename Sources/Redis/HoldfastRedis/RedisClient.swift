@@ -35,22 +35,6 @@ public final class RedisClient: Sendable {
         link.start()
     }
 
-    // Disfavoured, because a call without an observer fits both.
-    @available(*, deprecated, message: "use 'observe' for 'onEvent'")
-    @_disfavoredOverload
-    public init(
-        _ configuration: RedisConfiguration, scripts: [RedisScript] = [],
-        transport: any ByteTransport = NIOTransport(), runtime: any Runtime = LiveRuntime(),
-        strand: (any Strand)? = nil, onEvent: @escaping @Sendable (ConnectionEvent) -> Void = { _ in }
-    ) {
-        self.configuration = configuration
-        self.runtime = runtime
-        link = Link(
-            configuration, transport: transport, runtime: runtime, strand: strand, scripts: scripts, onEvent: onEvent)
-        leases = LeasePool(link: link)
-        link.start()
-    }
-
     /// A client of one partition of `whole`. That of the first partition shares its connections.
     init(_ partition: RedisPartition, of whole: RedisClient) {
         var configuration: RedisConfiguration = whole.configuration

@@ -45,20 +45,6 @@ public final class RedisSubscriber: Sendable {
         link.start()
     }
 
-    // Disfavoured, because a call without an observer fits both.
-    @available(*, deprecated, message: "use 'observe' for 'onEvent'")
-    @_disfavoredOverload
-    public init(
-        _ configuration: RedisConfiguration, transport: any ByteTransport = NIOTransport(),
-        runtime: any Runtime = LiveRuntime(),
-        onRefusal: @escaping @Sendable (_ channel: String, RedisError) -> Void = { _, _ in },
-        onEvent: @escaping @Sendable (ConnectionEvent) -> Void = { _ in }
-    ) {
-        core = Core(server: configuration.location, onRefusal: onRefusal)
-        link = Self.link(configuration, transport, runtime, core, onEvent)
-        link.start()
-    }
-
     private static func link(
         _ configuration: RedisConfiguration, _ transport: any ByteTransport, _ runtime: any Runtime, _ core: Core,
         watch: PrimaryWatch? = nil, _ observe: @escaping @Sendable (ConnectionEvent) -> Void

@@ -1,6 +1,5 @@
 /// Import this module to use Holdfast: the Redis client, locks, fenced resources, jobs and agents.
 @_exported public import HoldfastAgents
-@_exported public import HoldfastCompatibility
 @_exported public import HoldfastConnection
 @_exported public import HoldfastJobs
 @_exported public import HoldfastLocks

@@ -20,9 +20,6 @@ import Tracing
 ///
 /// This is a value and owns nothing. Create the client with `JobScripts.all`.
 public struct AgentRuns: Sendable {
-    /// Empty, because a client loads each script of runs when it first calls it. Programs of earlier releases use this.
-    public static var scripts: [RedisScript] { [] }
-
     /// The queue whose workers execute runs.
     public var queue = QueueName.agents
     /// How long an ended run is kept. If the store has an archive, that one's age replaces the default of 30 days.

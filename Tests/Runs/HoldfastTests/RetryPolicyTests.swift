@@ -14,11 +14,8 @@ import Testing
         #expect(job(.init(maximum: 5)) == 5)
     }
 
-    @Test func thePolicyOfModelsCanStillBeCreated() {
-        let policy = RetryPolicy(attempts: 3, base: .seconds(1))
-        #expect(model(policy) == 3)
-        #expect(model(RetryPolicy()) == HoldfastAgents.RetryPolicy().attempts)
-        #expect(model(RetryPolicy.init(attempts: 4)) == 4)
+    @Test func thePolicyOfModelsNeedsItsModuleOrAKnownType() {
+        #expect(model(HoldfastAgents.RetryPolicy(attempts: 3)) == 3)
         #expect(model(.init(attempts: 5)) == 5)
     }
 

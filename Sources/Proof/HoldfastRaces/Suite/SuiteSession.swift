@@ -13,7 +13,7 @@ struct SuiteRequest: Sendable, Decodable {
         /// The path of the baseline file.
         let baseline: String
         let accepts: Bool
-        /// Nil from the plugin of an earlier release.
+        /// Nil for `holdfast verify job`.
         let acceptsPartial: Bool?
         /// The ``SuiteOperation/numbers`` and the name of an interleaving, such as `2:a3b1`.
         let replay: String?
@@ -53,8 +53,6 @@ struct SuiteRequest: Sendable, Decodable {
 
 struct SuiteReply: Sendable, Encodable {
     var races: [OperationChoice.Race]?
-    /// Whether one of those is against the call itself, for the plugin of 0.7.0.
-    var isChosen: Bool?
     /// Whether the time budget is used up, so that further calls need no snapshot.
     var isLate: Bool?
     /// A line of progress, or the report.
@@ -121,8 +119,7 @@ actor SuiteSession {
         if let schema = request.schema { try await copy(schema) }
         if request.testsHaveEnded == true { haveTestsEnded = true }
         if let operation = request.offer {
-            let races = choose(operation)
-            return SuiteReply(races: races, isChosen: races.contains { $0.earlier == nil }, isLate: timeLeft <= .zero)
+            return SuiteReply(races: choose(operation), isLate: timeLeft <= .zero)
         }
         if let snapshot = request.race { return try await race(snapshot, in: process) }
         guard let passedTests = request.finish else { return SuiteReply() }

@@ -29,7 +29,8 @@ from .handles import AsyncRunHandle, RunHandle
 from .job_handles import JobHandle
 from .limits import Limits
 from .maps import AsyncMap, Map
-from .reports import Question, RunInfo
+from .questions import Question
+from .reports import RunInfo
 from .streams import StreamEvent
 
 

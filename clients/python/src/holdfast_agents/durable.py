@@ -421,9 +421,7 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
         await execution.end({"result": outcome}, blocks)
         return None
     if continuation := continuation_in(failure):
-        # An earlier program ignores "continue", and must not take this for a result.
-        refusal: str = "run.continue_as_new needs a later holdfast program: install that, and resume the run"
-        await execution.end({"continue": continuation.input, "failure": refusal, "changed": True}, blocks)
+        await execution.end({"continue": continuation.input}, blocks)
         return None
     # On a worker, a SystemExit in one run must not end the others, nor leave the run with a lease and no code.
     if execution.is_attached and (not isinstance(failure, Exception) or is_caused_by_exit(failure)):

@@ -7,7 +7,7 @@ from datetime import datetime, timezone
 from typing import Any, Literal
 
 from ._values.encoding import from_text
-from .questions import Question as Question  # Earlier releases had it here.
+from .questions import Question
 
 RunStatus = Literal["pending", "queued", "running", "waiting", "completed", "stopped", "failed", "cancelled"]
 

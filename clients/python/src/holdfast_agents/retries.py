@@ -73,10 +73,8 @@ class Retry:
         return self.on is not Exception or self.never != ()
 
     def _fields(self) -> dict[str, Any]:
-        fields = {name: getattr(self, name) for name in ("first_pause", "factor", "longest_pause", "total_time")}
-        # An earlier program refuses these two, even without a value.
-        fields |= {} if self.pause is None else {"pause": self.pause}
-        return fields if self.exhausted == "ask" else fields | {"exhausted": self.exhausted}
+        names = ("first_pause", "factor", "longest_pause", "total_time", "pause", "exhausted")
+        return {name: getattr(self, name) for name in names}
 
 
 def check_exceptions(name: str, given: object) -> None:

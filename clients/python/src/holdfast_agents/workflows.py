@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import functools
-import importlib
 import inspect
 import itertools
 import sys
@@ -372,10 +371,3 @@ def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> A
             other exception parks the run. Give `()` if there are none. By default every exception undoes.
     """
     return functools.partial(Workflow, **options) if function is None else Workflow(function, **options)
-
-
-def __getattr__(name: str) -> Any:
-    # Earlier releases had these two here. Their module imports this one.
-    if name in ("serve", "serve_async"):
-        return getattr(importlib.import_module(__package__), name)
-    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -8,13 +8,12 @@ import logging
 import threading
 import time
 from collections.abc import Callable
-from contextlib import suppress
 from typing import Any
 
 from .._blocking import finish, pause
 from .._bridge.connection import Connection
 from .._execution.threads import in_thread
-from ..errors import Invalid, NotFound, OtherRequest, ThreadBusy, VersionMismatch, WrongState, storable
+from ..errors import Invalid, NotFound, OtherRequest, ThreadBusy, WrongState, storable
 from ._links import Driver
 from ._outbox import LATE
 from ._sent_rows import SentRows, erase, expire
@@ -89,8 +88,7 @@ class Relay:
         if (state["oldest"] or 0) > LATE:
             _log.warning("the outbox %s is %d s behind", state["outbox"], state["oldest"])
         await self._request("outbox.report", relays=True, **state)
-        with suppress(VersionMismatch):  # An earlier program notes no erasures.
-            await self._delete_rows(state["outbox"])
+        await self._delete_rows(state["outbox"])
 
     async def _delete_rows(self, outbox: str) -> None:
         erased: dict[str, float] = {}

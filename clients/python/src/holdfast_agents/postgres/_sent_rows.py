@@ -12,7 +12,6 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ..errors import VersionMismatch
 from ._drivers import Statement
 from ._links import Link
 
@@ -59,13 +58,10 @@ class SentRows:
 
     @classmethod
     async def open(cls, link: Link, request: Request) -> SentRows | None:
-        """None while another relay is at work, or if the program is of a release that keeps no marks."""
+        """None while another relay is at work."""
         if (outbox := await link.query(Statement(_NAME, {}))) is None:
             return None
-        try:
-            prefix = f"{_PREFIX}{await request('store.id')}\t"
-        except VersionMismatch:
-            return None
+        prefix = f"{_PREFIX}{await request('store.id')}\t"
         return cls(link, request, outbox, prefix, await request("outbox.mark", outbox=outbox))
 
     async def lost(self) -> list[tuple[int, str | None]]:

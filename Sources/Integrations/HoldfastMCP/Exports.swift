@@ -1,2 +1,0 @@
-// Earlier releases declared this type here.
-@_exported public import struct HoldfastRunStore.JobGuard
