@@ -41,8 +41,6 @@ package enum WorkerField: String, CaseIterable {
     /// The id of the worker object, and until when it keeps its name without a heartbeat.
     case instance = "hf_instance"
     case until = "hf_until"
-    /// Set if the worker's release follows the switches and caps of effects.
-    case controls = "hf_controls"
 
     package var argument: RedisArgument { RedisArgument(rawValue) }
 }

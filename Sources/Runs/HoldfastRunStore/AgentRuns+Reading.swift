@@ -104,9 +104,6 @@ extension AgentRuns {
                 case .streamed(let entries):
                     for text in entries.compactMap(\.answerText) { try onText(text) }
                     continue
-                case .text(let text):
-                    try onText(text)
-                    continue
                 case .delay(let reason):
                     try onDelay(reason)
                     continue

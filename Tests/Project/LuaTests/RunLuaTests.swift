@@ -28,7 +28,6 @@ import Testing
     }
 
     @Test func scriptsUseOnlyTheFieldsOfTheDescription() {
-        #expect(RunField.release.rawValue == EarlierRelease.absentField)
         for script in Scripts.runs { #expect(strangers(in: script.source).isEmpty, "\(script.name)") }
         let cancel = RunScripts.cancel.source
         #expect(strangers(in: cancel.replacing("known.home", with: "known.house")) == ["house"])

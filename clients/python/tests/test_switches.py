@@ -1,12 +1,11 @@
 """An operator's switch stops effects at once, also those of runs that have begun."""
 
-import json
 import os
 import subprocess
 import threading
 
 import pytest
-from support import PATIENCE, eventually, holdfast, store, until_asked, until_waiting, worker
+from support import PATIENCE, eventually, until_asked, until_waiting, worker
 
 import holdfast_agents as hf
 
@@ -181,15 +180,3 @@ def test_a_name_that_matches_nothing_is_said_so(controls, name, payer):
     pause = [os.environ["HOLDFAST_PROGRAM"], "queue", "pause", name, "--for", "1s"]
     said = subprocess.run(pause, check=True, capture_output=True, text=True, timeout=PATIENCE).stderr
     assert f"holdfast effects hold --agent {name}" in said
-
-
-def test_a_worker_of_an_earlier_release_is_named(controls, name, payer):
-    earlier = set(store("SMEMBERS", "rq:workers"))  # Other tests have killed their workers.
-    with worker(payer):
-        assert controls.switch("hold").warnings == []
-        [record] = set(store("SMEMBERS", "rq:workers")) - earlier
-        store("HDEL", record, "hf_controls")
-        named = f"the worker {record.removeprefix('rq:worker:')} is of an earlier release"
-        assert named in json.loads(holdfast("effects", "hold", "--all", "--json"))["warnings"][0]
-        doctor = [os.environ["HOLDFAST_PROGRAM"], "cluster", "doctor", "--json"]
-        assert named in subprocess.run(doctor, check=False, capture_output=True, text=True, timeout=PATIENCE).stdout

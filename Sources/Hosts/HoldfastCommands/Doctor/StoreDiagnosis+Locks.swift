@@ -25,7 +25,7 @@ extension StoreDiagnosis {
             add(error: "it is its own lock node, so processes with these nodes are refused", Self.otherNodes)
         case (_, nil) where store.partition != nil:
             return ["A Redis Cluster needs lock nodes for locks, 'reads' and 'writes'."]
-        case (nil, nil): return Self.undecided + promisesAsLockNode
+        case (nil, nil): return ["It has granted no lock yet."] + promisesAsLockNode
         case (_, nil): return promisesAsLockNode
         default: break
         }
@@ -33,11 +33,6 @@ extension StoreDiagnosis {
     }
 
     private static let otherNodes: String = "correct HOLDFAST_NODES, or move the locks with 'holdfast cluster move'"
-
-    private static let undecided: [String] = [
-        "It has granted no lock yet. If a release before 0.3.0 has used it, it grants none until you run",
-        "'holdfast cluster move --to-store'.",
-    ]
 
     private var promisesAsLockNode: [String] {
         let replicas: String = "Next: replicas would make acknowledged writes survive the loss of this server."

@@ -32,7 +32,6 @@ extension Worker {
             (.queues, queues.map(\.text).joined(separator: ",")), (.pid, String(client.runtime.processID)),
             (.hostname, host), (.address, host), (.version, "holdfast"), (.language, "Swift 6"),
             (.state, "idle"), (.successes, "0"), (.failures, "0"), (.workingTime, "0"),
-            (.controls, "1"),
         ]
         var arguments = JobScripts.Register.arguments {
             switch $0 {
@@ -45,7 +44,6 @@ extension Worker {
         }
         arguments += queueArguments(queues)
         for (field, value) in fields { arguments += [field.argument, RedisArgument(value)] }
-        arguments += [RedisArgument(EarlierRelease.absentField), "1"]
         let reply = try await partition.run(JobScripts.register, arguments)
         return .milliseconds(reply.integer ?? 0)
     }

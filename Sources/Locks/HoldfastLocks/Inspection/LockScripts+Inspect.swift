@@ -26,9 +26,7 @@ extension LockScripts {
             elseif owner then
                 local readers = redis.pcall('ZRANGEBYSCORE', $name.lock(place), '(' .. now, '+inf', 'WITHSCORES')
                 for reader = 1, #readers, 2 do
-                    if readers[reader] ~= $writerMark then
-                        found[#found + 1] = {place, readers[reader], readers[reader + 1] - now, count, 1}
-                    end
+                    found[#found + 1] = {place, readers[reader], readers[reader + 1] - now, count, 1}
                 end
             end
         end

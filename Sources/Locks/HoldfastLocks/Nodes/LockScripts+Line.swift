@@ -75,10 +75,7 @@ extension LockScripts {
             \(findEarlier)
             local kind, obstacle = redis.call('TYPE', lock).ok, earlier and {$reply.notItsTurn, earlier}
             if kind == $readersType then
-                local mark = (redis.call('ZSCORE', lock, $writerMark) or 0) - now
-                local holds = redis.call('ZRANGEBYSCORE', lock, now + 1, '+inf', 'LIMIT', 0, 2)
-                if isReader and mark > 0 then obstacle = {$reply.notItsTurn, mark} end
-                if not isReader and #holds > (mark > 0 and 1 or 0) then $
+                if not isReader and #redis.call('ZRANGEBYSCORE', lock, now + 1, '+inf', 'LIMIT', 0, 1) > 0 then $
                   obstacle = {$reply.heldByReaders, redis.call('PTTL', lock)} end
             elseif kind ~= 'none' then
                 obstacle = {$reply.refused, redis.call('PTTL', lock)}

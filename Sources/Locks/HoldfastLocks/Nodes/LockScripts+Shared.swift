@@ -3,8 +3,7 @@ import HoldfastRedis
 /// Readers share a lock. L is then a sorted set of owner values, each with the time in ms, on the node's clock, at
 /// which its hold ends. The key expires with the last reader. Until then a writer finds the key, and is refused.
 ///
-/// A waiting writer keeps later readers out with its ticket. Clients of versions without lines leave a mark in the set
-/// instead, the member `writer`, which has an end of its own. New readers are kept out until then.
+/// A waiting writer keeps later readers out with its ticket.
 ///
 /// The first reader after a writer raises the counter to the next odd number, and the readers that follow share it. The
 /// next writer's number is larger.
@@ -32,8 +31,6 @@ extension LockScripts {
         if kind ~= 'none' and kind ~= $readersType then return {$reply.refused, redis.call('PTTL', $lock(place))} end
         \(now)
         \(dropReaders)
-        local mark = redis.call('ZSCORE', $lock(place), $writerMark)
-        if mark then return {$reply.notItsTurn, tonumber(mark) - now} end
         redis.call('ZADD', $lock(place), now + tonumber($arg.ttl), $arg.owner)
         \(expireWithTheLast)
         local count = tonumber(redis.call('GET', $key.counter) or 0)
@@ -163,7 +160,6 @@ extension LockScripts {
         \(dropReaders)
         -- Before a hand-over, which puts a writer's string in the place of the readers.
         \(expireWithTheLast)
-        local mark = redis.call('ZSCORE', $lock(place), $writerMark)
         if $hasNoReaders($lock(place)) then
             local lock = $lock(place)
             \(announce(on: "$arg.channel", in: names(with: ReleaseOne.self)))
@@ -179,12 +175,12 @@ extension LockScripts {
         local now = time[1] * 1000 + math.floor(time[2] / 1000)
         """)
 
-    /// Lua: removes readers, and the mark, from KEYS[place] when their time is over.
+    /// Lua: removes readers from KEYS[place] when their time is over.
     static let dropReaders: LuaFragment = LuaFragment(
         needs: "now place", names: names,
         "redis.call('ZREMRANGEBYSCORE', $lock(place), '-inf', now)")
 
-    /// Lua: lets KEYS[place] expire with its last reader or its mark.
+    /// Lua: lets KEYS[place] expire with its last reader.
     static let expireWithTheLast: LuaFragment = LuaFragment(
         needs: "place", defines: "last", names: names,
         """

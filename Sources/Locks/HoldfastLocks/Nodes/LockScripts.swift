@@ -82,7 +82,6 @@ package enum LockScripts {
                 if redis.call('TYPE', KEYS[place]).ok == $readersType then
                     \(now)
                     \(dropReaders)
-                    local mark = redis.call('ZSCORE', KEYS[place], $writerMark)
                     code = $reply.heldByReaders
                     if $hasNoReaders(KEYS[place]) then
                         redis.call('SET', KEYS[place], $arg.owner(argument), 'PX', $arg.ttl(argument))

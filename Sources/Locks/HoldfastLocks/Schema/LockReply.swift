@@ -10,7 +10,7 @@ enum LockReply: Int64, Sendable, CaseIterable {
     /// The TTL exceeds the cluster's maximum, which is the value.
     case ttlTooLong = -2
     case heldByReaders = -3
-    /// An earlier ticket, or the mark of a waiting writer, is in the way.
+    /// An earlier ticket is in the way.
     case notItsTurn = -4
     /// A waiter is refused, and its ticket keeps others from another of its names that is free.
     case blocksOthers = -5

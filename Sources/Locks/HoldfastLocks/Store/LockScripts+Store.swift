@@ -18,10 +18,10 @@ extension LockScripts {
             tokens.
 
             KEYS: choice, node.
-            ARGV: run id; `watch` to begin the wait only, `want` if the client needs locks, `claim` if it also knows of
-            no earlier release, `new` if it has just created the server; the client's longest TTL in ms; a new cluster
-            id; a maximum TTL in ms; 1 if the server syncs every write and never evicts; its own name or ''; 1 if it
-            never fails over; 1 if evictions are accepted.
+            ARGV: run id; `watch` to begin the wait only, `claim` if the client needs locks, `new` if it has just
+            created the server; the client's longest TTL in ms; a new cluster id; a maximum TTL in ms; 1 if the server
+            syncs every write and never evicts; its own name or ''; 1 if it never fails over; 1 if evictions are
+            accepted.
             Returns: {'voting', cluster id, maximum TTL}; {'waiting', ms left}; {'unclaimed'} nobody has chosen the
             store's lock nodes; {'other', their addresses}; {'moving'}; {'member'} it is one of several lock nodes;
             {'clock'} its clock gives no floor; {'restarted'} it is another incarnation.

@@ -13,8 +13,6 @@ final class StoreAdmitter: Admitter {
         /// The longest TTL that this client has asked for, and the longest that it has told the store.
         var longest: Duration
         var noted: Duration
-        /// Nil until the store was searched for an earlier release.
-        var hasEarlierRelease: Bool?
         /// How long the store still waited for old leases at the last check.
         var recovery: Duration?
         var server: Server?
@@ -95,14 +93,7 @@ final class StoreAdmitter: Admitter {
         let longest: Duration = state.withLock { $0.longest }
         var standing: LockNode.Standing
         do throws(RedisError) {
-            var reply: [RedisReply] = try await ask(runID, longest)
-            if reply.first?.text == StoreReply.unclaimed.rawValue,
-                state.withLock({ $0.isWanted && $0.hasEarlierRelease == nil })
-            {
-                let isFound: Bool = try await EarlierRelease.hasUsed(node.client, prefix: keys.prefix)
-                state.withLock { $0.hasEarlierRelease = isFound }
-                reply = try await ask(runID, longest)
-            }
+            let reply: [RedisReply] = try await ask(runID, longest)
             standing = state.withLock { state in
                 state.noted = max(state.noted, longest)
                 return Self.standing(after: reply, of: runID, &state)
@@ -120,7 +111,7 @@ final class StoreAdmitter: Admitter {
         let store: RedisConfiguration = node.client.configuration
         let need: String = state.withLock { state in
             if configuration.isNewStore, state.descriptor == nil { return "new" }
-            return !state.isWanted ? "watch" : state.hasEarlierRelease == false ? "claim" : "want"
+            return state.isWanted ? "claim" : "watch"
         }
         let arguments = LockScripts.AdmitStore.arguments {
             switch $0 {
@@ -158,15 +149,12 @@ final class StoreAdmitter: Admitter {
         case .voting where reply.count == 3:
             state.descriptor = ClusterDescriptor(
                 id: reply[1].text ?? "", nodes: 1, maximumTTL: .milliseconds(reply[2].integer ?? 0))
-            // If the store loses its choice, this client makes it again.
-            state.hasEarlierRelease = false
             return .voting(VoterView.Voter(runID: runID, identity: .original, cluster: ChoiceWord.store.rawValue))
         case .waiting:
             let left: Duration = .milliseconds(reply.last?.integer ?? 0)
             state.recovery = left
             return .waiting(
                 "the store is new or may have lost locks, so it grants none for \(left.roundedUpSeconds) s more")
-        case .unclaimed where state.hasEarlierRelease == true: return .foreign(EarlierRelease.refusal)
         case .unclaimed: return .waiting("no lock was asked for yet")
         case .other: return .foreign(LockChoice.nodes(id: "", servers: reply.last?.text ?? "").refusal)
         case .moving: return .foreign(LockChoice.moving.refusal)

@@ -120,21 +120,11 @@ public struct Effects: Sendable {
     /// Where the switches and caps do not hold.
     package func gaps() async throws(RunError) -> [(problem: String, remedy: String)] {
         let controls: EffectControls = try await store.first.storedControls()
-        var gaps: [(problem: String, remedy: String)] = []
         let copies: [EffectControls] = try await store.partitions.gather { part throws(RunError) in
             try await part.storedControls()
         }
-        if copies.contains(where: { $0.digest != controls.digest }) {
-            gaps.append(("some partitions have other switches or caps than the first", "repeat the last change"))
-        }
-        guard !controls.isEmpty else { return gaps }
-        let workers: [[String]] = try await store.partitions.gather { part throws(RunError) in
-            try await part.workersWithoutControls()
-        }
-        return gaps
-            + Set(workers.joined()).sorted().map {
-                ("the worker \($0) is of an earlier release, and ignores switches and caps", "replace or stop it")
-            }
+        if copies.allSatisfy({ $0.digest == controls.digest }) { return [] }
+        return [("some partitions have other switches or caps than the first", "repeat the last change")]
     }
 
     /// - Returns: the controls after the change.

@@ -50,20 +50,4 @@ extension RunStore {
         let command = RedisCommand("SRANDMEMBER", RedisArgument(controlsKey + ":held"), RedisArgument(count))
         return try await send(command).array?.compactMap(\.text) ?? []
     }
-
-    /// The live workers of runs that are of a release without switches and caps.
-    func workersWithoutControls() async throws(RunError) -> [String] {
-        let records: [String] =
-            try await send(RedisCommand("SMEMBERS", RedisArgument(keys.workers))).array?.compactMap(\.text) ?? []
-        let field = WorkerField.controls.argument
-        let replies: [RedisReply] = try await read(
-            all: records.map { RedisCommand("HMGET", RedisArgument($0), "version", "queues", "death", field) })
-        return zip(records, replies).compactMap { record, reply in
-            let fields: [String?] = (reply.array ?? []).map(\.text)
-            guard fields.count == 4, fields[0] == "holdfast", fields[2] == nil, fields[3] == nil,
-                fields[1]?.split(separator: ",").contains(where: { RunNames.isOfRuns(queue: String($0)) }) == true
-            else { return nil }
-            return String(record.dropFirst(keys.worker("").count))
-        }
-    }
 }

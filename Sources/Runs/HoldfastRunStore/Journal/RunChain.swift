@@ -42,8 +42,7 @@ enum RunChain {
         local function startSuccessor(id, successor)
           local heir, _, first = successor.id, current(id)
           local known = record(run(id), $run.thread, $run.parent, $run.waiters)
-          local names = { 'home', 'keep', 'thread', 'parent', 'agent', 'webhook', 'secrets', 'waiters', 'generation',
-            '\(EarlierRelease.absentField)' }
+          local names = { 'home', 'keep', 'thread', 'parent', 'agent', 'webhook', 'secrets', 'waiters', 'generation' }
           local fields = { 'first', first, 'digest', successor.digest, 'stem', successor.stem, 'created', micros,
             'trace', '', 'entries', int(#successor.entries) }
           local inherited = record(run(id), unpack(names))

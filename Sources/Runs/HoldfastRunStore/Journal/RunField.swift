@@ -26,8 +26,6 @@ package enum RunField: String, Sendable, CaseIterable {
     case unnamed
     /// Set if the archive has deleted them because of their age.
     case secretsExpired = "secrets_expired"
-    /// Earlier releases do not write it; see `EarlierRelease`.
-    case release = "hf_choice"
 
     // The progress.
 

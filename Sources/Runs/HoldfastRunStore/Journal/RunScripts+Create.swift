@@ -71,7 +71,7 @@ extension RunScripts {
                 if parent ~= '' then call('SADD', children(parent), id) end
                 call('HSET', run(id), $run.digest, digest, $run.stem, stem, $run.queue, home, $run.home, home,
                   $run.keep, keep, $run.thread, name, $run.parent, parent, $run.agent, agent, $run.created, micros,
-                  $run.trace, trace, $run.webhook, webhook, '\(EarlierRelease.absentField)', '1')
+                  $run.trace, trace, $run.webhook, webhook)
                 if secrets ~= '' then call('HSET', run(id), $run.secrets, secrets) end
                 -- An earlier release deletes a run without its stream.
                 call('DEL', stream(id), absence('run', id))

@@ -4,24 +4,20 @@ package enum RunSignal: Sendable, Hashable {
     case news
     /// The run's stream has these new entries.
     case streamed([StreamEntry])
-    /// A piece of an answer from a worker of an earlier release, which has no streams.
-    case text(String)
     /// Why the run does not go on.
     case delay(String)
 
-    /// Begins a message that is no text. Entries of the stream have it twice.
+    /// Begins every message that is not empty. Entries of the stream have it twice.
     private static let mark: UInt8 = 0x1E
 
     package init(_ bytes: [UInt8], of run: String, _ cipher: StoreCipher) {
-        if bytes.isEmpty {
+        if bytes.first != Self.mark {
             self = .news
         } else if bytes.starts(with: [Self.mark, Self.mark]) {
             // A reader that cannot decrypt them asks the store, and learns the reason there.
             self = (try? StreamEntry.all(in: bytes[2...], of: run, cipher)).map(RunSignal.streamed) ?? .news
-        } else if bytes[0] == Self.mark {
-            self = .delay(String(decoding: bytes[1...], as: UTF8.self))
         } else {
-            self = .text(String(decoding: bytes, as: UTF8.self))
+            self = .delay(String(decoding: bytes[1...], as: UTF8.self))
         }
     }
 

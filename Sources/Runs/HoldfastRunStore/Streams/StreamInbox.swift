@@ -42,7 +42,7 @@ final class StreamInbox: Sendable {
                     news.bytes += bytes.count
                     if news.bytes > Self.mostBytes { news.needsRead = true } else { news.entries += entries }
                 }
-            case .text, .delay: break
+            case .delay: break
             }
         }
         isSubscribed.store(false, ordering: .relaxed)

@@ -90,24 +90,6 @@ import Testing
         }
     }
 
-    /// Waiting writers of versions without lines leave such a mark.
-    @Test(.timeLimit(.minutes(1))) func aDeadWritersMarkLapses() async throws {
-        try await withLockCluster { _, locks in
-            let reader = try await locks.acquireShared(name, ttl: .seconds(50))
-            for place in NodePreference.preferred(3, of: NodeSet(first: 5), for: name) {
-                let node = locks.nodes[place].client
-                let seconds = try #require(try await node.send(RedisCommand("TIME")).array?.first?.integer)
-                let end = RedisArgument(seconds * 1000 + 1100)
-                try await node.send(RedisCommand("ZADD", locks.keys.owner(name), end, "writer"))
-            }
-            await locks.release(reader)
-            let next = try await locks.acquireShared(name, ttl: .ample, wait: .forever)
-            await locks.release(next)
-            // A mark that is left alone does not keep a writer out either.
-            await locks.release(try await locks.acquire(name, ttl: .ample))
-        }
-    }
-
     @Test(.timeLimit(.minutes(1))) func aReaderThatDiedHoldsWritersUpForItsOwnTTLOnly() async throws {
         try await withLockCluster { _, locks in
             let long = try await locks.acquireShared(name, ttl: .seconds(50))

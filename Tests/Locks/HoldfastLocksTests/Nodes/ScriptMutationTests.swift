@@ -122,19 +122,6 @@ import Testing
         }
     }
 
-    @Test func aReaderThatIgnoresTheMarkOvertakesTheWriter() async throws {
-        try await withStage(nodes: 1) { _, stage in
-            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["first", 50_000])[0] == 1)
-            // As a waiting writer of a version without lines leaves it.
-            try await stage.clients[0].send(
-                RedisCommand("ZADD", stage.keys.owner(stage.name), "9000000000000", "writer"))
-            #expect(try await stage.run(LockScripts.grantShared, on: 0, ["second", 50_000])[0] == -4)
-            let mutant = try mutate(
-                LockScripts.grantShared, "if mark then return {-4, tonumber(mark) - now} end", "")
-            #expect(try await stage.run(mutant, on: 0, ["second", 50_000])[0] == 1, "writers could starve")
-        }
-    }
-
     /// Extends a reader's hold at the only node, with token 1.
     private func extend(
         _ stage: Stage, doubtful: RedisArgument = "", _ script: RedisScript = LockScripts.extendShared

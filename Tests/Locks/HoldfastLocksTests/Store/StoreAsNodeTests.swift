@@ -107,27 +107,6 @@ import Testing
         }
     }
 
-    @Test(arguments: [
-        ("rq:hf:run:r", "digest", "1", true), ("rq:worker:w", "hf_instance", "1", true),
-        ("holdfast:resource:v", "fence", "6", true), ("holdfast:resource:v", "fence", "200000000000000", false),
-        ("rq:worker:of-python", "birth", "1", false),
-    ])
-    func aStoreOfAnEarlierReleaseNeedsAnOperatorsChoice(
-        _ key: String, _ field: String, _ value: String, _ isEarlier: Bool
-    ) async throws {
-        try await OneServer.with { server in
-            try await server.send("HSET", RedisArgument(key), RedisArgument(field), RedisArgument(value))
-            #expect(try await EarlierRelease.hasUsed(server.client, prefix: "holdfast:") == isEarlier)
-            guard field == "digest" else { return }
-            let locks = try await LockCluster.open(try server.configuration())
-            let ttl = Duration.milliseconds(500)
-            await #expect(throws: LockError.self) { try await locks.acquire(server.name, ttl: ttl, wait: .forever) }
-            _ = try await LockMove(of: server.client, to: try server.configuration(), transport: NIOTransport()).run()
-            try await eventually { (try? await locks.acquire(server.name, ttl: ttl)) != nil }
-            await locks.close()
-        }
-    }
-
     @Test func aStoreThatWasInitialisedAsTheOnlyNodeStaysThatCluster() async throws {
         try await OneServer.with { server in
             let plain = try LockClusterConfiguration(urls: [server.member.url])

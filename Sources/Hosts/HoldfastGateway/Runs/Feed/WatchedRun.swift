@@ -120,9 +120,6 @@ final class WatchedRun: Sendable {
                 let text: String = entries.compactMap(\.answerText).joined()
                 if !text.isEmpty { for reader in readers(where: \.wantsText) { reader.add(text) } }
                 return
-            case .text(let text):
-                for reader in readers(where: \.wantsText) { reader.add(text) }
-                return
             case .delay: return
             }
         default: break
