@@ -58,7 +58,7 @@ struct BenchJobsCommandTests {
         try await withTemporaryDirectory { directory in
             try await Certificates.make(in: directory)
             try await RedisServer.with(tls: true, Certificates.redisArguments(in: directory)) { server in
-                let url = "rediss://localhost:\(server.port)"
+                let url = "rediss://localhost:\(server.port)?crash=accept"
                 let outcome = try await bench("--redis", url, "--jobs", "20", "--tls-ca", directory + "/ca.pem")
                 #expect(outcome.status == .exited(0), "\(outcome)")
             }

@@ -73,7 +73,7 @@ import Testing
             try await target.client.send(RedisCommand("CONFIG", "SET", "requirepass", "sesame"))
             try await RedisServer.with { source in
                 let old = ["--store", "redis://127.0.0.1:\(source.port)"]
-                _ = try await holdfast(["enqueue", "mail", "holdfast.echo"] + old)
+                _ = try await holdfast(["enqueue", "mail", "holdfast.echo", "--store", old[1] + "?crash=accept"])
                 let done = try await holdfast(
                     ["cluster", "migrate", "--to", target.url, "--to-password-file", file] + old)
                 #expect(done.status == .exited(0), "\(done.error)")

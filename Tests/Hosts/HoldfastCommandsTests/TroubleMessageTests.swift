@@ -216,7 +216,8 @@ import Testing
     @Test func theBenchmarkOfJobsDoesWithoutINFO() async throws {
         try await expect(
             """
-            r acl setuser default -info; "$HF" bench jobs --redis "$url" --jobs 20; echo status $?
+            r acl setuser default -info
+            "$HF" bench jobs --redis "$url?eviction=accept&replicas=0" --jobs 20; echo status $?
             r acl setuser default +info
             """, says: "drained per second", "needs INFO", "status 0")
     }

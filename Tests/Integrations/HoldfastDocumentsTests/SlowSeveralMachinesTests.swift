@@ -65,22 +65,18 @@ struct SlowSeveralMachinesTests {
         }
     }
 
-    /// Beside a cluster that is down, a command starts a store that ends with it.
-    @Test func factsOutliveATemporaryStore() async throws {
+    @Test func aClusterThatIsDownGetsNoSecondStore() async throws {
         try await withTemporaryDirectory { directory in
-            let call = #"{"tool": "remember", "arguments": {"name": "a", "text": "b"}}"#
-            let script = #"{"turns": [{"calls": [\#(call)]}, {"say": "."}]}"#
             for (name, text) in [
-                ("s.json", script), ("a.yml", "name: a\nmodel: scripted:s.json\ntools: [{memory: m}]"),
+                ("s.json", #"{"turns": [{"say": "."}]}"#), ("a.yml", "name: a\nmodel: scripted:s.json"),
             ] {
                 try text.write(toFile: "\(directory)/\(name)", atomically: true, encoding: .utf8)
             }
             for words in [["cluster", "up", "--nodes", "1"], ["cluster", "down"]] {
                 #expect(try await Invocation.run(words, in: directory).status.isSuccess)
             }
-            #expect(try await Invocation.run(["agent", "run", "a.yml", "go"], in: directory).status.isSuccess)
-            #expect(
-                try await MemoryStore.open(in: directory + "/.holdfast-library").namespace("m").get("a")?.text == "b")
+            let refused = try await Invocation.run(["agent", "run", "a.yml", "go"], in: directory)
+            #expect(!refused.status.isSuccess && refused.error.contains("holdfast cluster up"), "\(refused)")
         }
     }
 
