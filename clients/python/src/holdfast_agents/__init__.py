@@ -48,11 +48,11 @@ from .limits import Limits, Rate
 from .locks import current_lease, lock, semaphore, shared_lock
 from .look_ups import NOT_FOUND, Found, LookUp
 from .maps import AsyncMap, Map
+from .questions import Question
 from .reports import (
     Answer,
     Erasure,
     ListedRun,
-    Question,
     RunAction,
     RunInfo,
     RunPage,
