@@ -117,7 +117,7 @@ import Testing
             #expect(try await stage.run(LockScripts.grantShared, on: 0, ["reader", 50_000])[0] == 1)
             #expect(try await stage.grant("writer", on: 0) == nil)
             let mutant = try mutate(
-                LockScripts.grant, "if redis.call('ZCARD', KEYS[place]) == (mark and 1 or 0) then", "if true then")
+                LockScripts.grant, "if redis.call('ZCARD', KEYS[place]) == 0 then", "if true then")
             #expect(try await stage.grant("writer", on: 0, mutant) != nil, "the violation that the look prevents")
         }
     }
