@@ -71,7 +71,7 @@ def test_a_store_that_could_lose_work_gets_none_until_that_is_accepted(own_store
             with pytest.raises(hf.Unavailable, match=f"takes no new work.*CONFIG SET.*:PASSWORD@.*{option}'"):
                 work(client)
     assert effects == []
-    commands = ("enqueue later holdfast.echo 3", "failed requeue default --all", "doctor --fail-on error")
+    commands = ("enqueue later holdfast.echo 3", f"job requeue {job.id}", "doctor --fail-on error")
     for words in map(str.split, commands):
         ended = subprocess.run([find_program(), *words, "--store", url], capture_output=True, text=True, check=False)
         assert ended.returncode != 0
