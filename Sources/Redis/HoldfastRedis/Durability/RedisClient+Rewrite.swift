@@ -52,9 +52,7 @@ extension RedisClient {
 
     private func rewrite() async throws {
         guard try await info()["aof_enabled"] != "0" else { return }
-        let isIdle = { (info: [String: String]) in
-            info["aof_rewrite_in_progress"] != "1" && info["aof_rewrite_scheduled"] != "1"
-        }
+        let isIdle = { !StoreSettings.isRewriting($0) }
         // A rewrite that is under way may have begun before the deletions.
         try await wait("an earlier rewrite has not ended", until: isIdle)
         do { try await send(RedisCommand("BGREWRITEAOF")) } catch {

@@ -12,6 +12,11 @@ struct StoreSettings: Sendable, Hashable {
     /// Whether replicas are connected, or the key of the commit barrier shows that the server has had some.
     var hasReplicas: Bool?
 
+    /// Whether the fields of `INFO` show a rewrite of the append-only file that is under way or due.
+    static func isRewriting(_ info: [String: String]) -> Bool {
+        info["aof_rewrite_in_progress"] == "1" || info["aof_rewrite_scheduled"] == "1"
+    }
+
     /// The commands whose replies, together with that to `INFO`, tell the settings.
     static func commands(for configuration: RedisConfiguration) -> [RedisCommand] {
         let settings = RedisCommand("CONFIG", "GET", "*append*")
@@ -26,9 +31,7 @@ struct StoreSettings: Sendable, Hashable {
     init(info: [String: String], replies: [RedisReply?]) {
         let configuration = replies[0]?.fields ?? [:]
         hasAppendOnlyFile = info["aof_enabled"].map { $0 == "1" } ?? configuration["appendonly"].map { $0 == "yes" }
-        isInFirstRewrite =
-            info["aof_base_size"] == "0"
-            && [info["aof_rewrite_in_progress"], info["aof_rewrite_scheduled"]].contains("1")
+        isInFirstRewrite = info["aof_base_size"] == "0" && Self.isRewriting(info)
         hasConfigurationFile = info["config_file"].map { !$0.isEmpty }
         fsync = configuration["appendfsync"]
         skipsFsyncInRewrites = configuration["no-appendfsync-on-rewrite"].map { $0 == "yes" }
