@@ -54,7 +54,7 @@ extension LocalCluster {
 
     @discardableResult
     func send(_ command: RedisCommand, to member: ClusterMember) async throws(RedisError) -> RedisReply {
-        let client: RedisClient = RedisClient(member.configuration, runtime: runtime)
+        let client = RedisClient(member.configuration, runtime: runtime)
         let result: Result<RedisReply, RedisError>
         do { result = .success(try await client.send(command)) } catch { result = .failure(error) }
         await client.close(grace: .zero)

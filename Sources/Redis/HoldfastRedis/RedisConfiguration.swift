@@ -16,7 +16,7 @@ public struct RedisConfiguration: Sendable, Hashable {
     /// The ``seedName`` of the configuration from which ``direct(to:)`` made this one.
     var inheritedSeedName: String?
     /// Empty unless the configuration was made from a URL.
-    var maskedURL: MaskedURL = MaskedURL("")
+    var maskedURL: MaskedURL = .init("")
     /// The database to select after connecting.
     public var database = 0
     /// The client's name in `CLIENT LIST`: printable ASCII without spaces.

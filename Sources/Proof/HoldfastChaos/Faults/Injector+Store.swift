@@ -150,7 +150,7 @@ extension Injector {
 
     /// A new password keeps out only those who connect again.
     private func cutOff(_ primary: ClusterMember) async throws {
-        let client: RedisClient = RedisClient(primary.configuration, runtime: runtime)
+        let client = RedisClient(primary.configuration, runtime: runtime)
         try await client.send(RedisCommand("CONFIG", "SET", "requirepass", RedisArgument(runtime.randomHex(bytes: 8))))
         try await client.send(RedisCommand("CLIENT", "KILL", "TYPE", "slave"))
         let connections: String = try await client.send(RedisCommand("CLIENT", "LIST")).text ?? ""

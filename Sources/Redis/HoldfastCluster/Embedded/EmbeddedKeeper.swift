@@ -95,7 +95,7 @@ package struct EmbeddedKeeper {
     /// Programs that were given the servers' URLs, such as RQ's workers, take no file lock.
     private func hasOtherClients(_ members: [ClusterMember]) async -> Bool {
         for member in members {
-            let client: RedisClient = RedisClient(member.configuration, runtime: runtime)
+            let client = RedisClient(member.configuration, runtime: runtime)
             let list: String? = try? await client.send(RedisCommand("CLIENT", "LIST")).text
             await client.close(grace: .zero)
             if (list ?? "").split(whereSeparator: \.isNewline).count > 1 { return true }

@@ -37,7 +37,7 @@ extension Link {
         // A proxy accepts at once, and makes its own TLS handshake with the server while the first answer is due.
         if configuration.isConnectTimeoutSet { pipeline.allow(extra: configuration.connectTimeout) }
         let handshake = Handshake(configuration, scripts: scripts, isReplicatedShard: isReplicatedShard)
-        let sink: HandshakeSink = HandshakeSink(handshake, on: pipeline) { [weak self, configuration, watch] verdict in
+        let sink = HandshakeSink(handshake, on: pipeline) { [weak self, configuration, watch] verdict in
             switch verdict {
             case .pending, .asks: break
             case .ready(let info, let promise):

@@ -6,7 +6,7 @@ extension StoreDiagnosis {
     public static func examine(
         _ store: RedisConfiguration, transport: any ByteTransport = NIOTransport(), runtime: any Runtime = LiveRuntime()
     ) async -> StoreDiagnosis {
-        var diagnosis: StoreDiagnosis = StoreDiagnosis(server: store.location, requiredReplicas: store.replicas ?? 0)
+        var diagnosis = StoreDiagnosis(server: store.location, requiredReplicas: store.replicas ?? 0)
         var address: RedisAddress? = store.address
         var promotions: [RedisAddress: PromotionOrder] = [:]
         if let sentinels = store.sentinels {
@@ -62,7 +62,7 @@ extension StoreDiagnosis {
     ) async {
         shards = []
         for other in others {
-            var shard: StoreDiagnosis = StoreDiagnosis(server: other.description, requiredReplicas: 0)
+            var shard = StoreDiagnosis(server: other.description, requiredReplicas: 0)
             await shard.examine(other, of: store, promotions[other], transport, runtime)
             for var problem in shard.problems where !problems.contains(problem) {
                 problem.what = "the shard \(other): \(problem.what)"

@@ -54,7 +54,7 @@ struct StorePromise: Sendable, Hashable {
     var isPending: Bool { risks == [Self.firstRewrite] }
 
     private static let turnFileOn: String = "CONFIG SET appendonly yes"
-    private static let firstRewrite: Risk = Risk(
+    private static let firstRewrite: Risk = .init(
         cause: "it is still writing its first append-only file", repairs: [], option: crash)
     private static let crash: String = "crash=accept"
     private static let powerFailure: String = "power_failure=accept"
