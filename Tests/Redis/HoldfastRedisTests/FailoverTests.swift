@@ -24,6 +24,8 @@ import Testing
             var configuration = RedisConfiguration(address: .unix(path: path)).patient
             configuration.firstBackoff = .milliseconds(1)
             configuration.maximumBackoff = .milliseconds(1)
+            // The old primary takes seconds to become a replica that can confirm a write.
+            configuration.replicas = 0
             return configuration
         }
     }
