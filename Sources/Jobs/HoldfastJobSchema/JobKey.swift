@@ -17,7 +17,7 @@ package import HoldfastRedis
 /// The Redis keys of jobs, behind the prefix of `RQKeys`. Each `*` stands for a name. The keys with `hf` are
 /// Holdfast's own, and so are `paused` and `claims`. `RQKeys.Registry` has the sorted sets of a queue.
 ///
-/// Keys may be added. None may change, because RQ and the workers of earlier releases use them.
+/// RQ's keys never change. A change of Holdfast's own needs a migration; see `StoreFormat`.
 package enum JobKey: String, Sendable, CaseIterable {
     /// A hash of ``JobRecordField``.
     case job = ":job:*"
@@ -104,6 +104,8 @@ package enum JobKey: String, Sendable, CaseIterable {
     case cronJobs = ":cron_jobs"
     case cronHistory = ":cron_job:*:jobs"
 
+    /// The number of the data's format; see `StoreFormat`.
+    case format = ":hf:format"
     /// See `Lua.passMemoryLimit`. Scripts delete `nothing` to find out whether they may write.
     case full = ":hf:full"
     case nothing = ":hf:nothing"

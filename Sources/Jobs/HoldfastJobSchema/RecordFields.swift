@@ -41,6 +41,8 @@ package enum WorkerField: String, CaseIterable {
     /// The id of the worker object, and until when it keeps its name without a heartbeat.
     case instance = "hf_instance"
     case until = "hf_until"
+    /// The `StoredFormat` that the worker writes.
+    case format = "hf_format"
 
     package var argument: RedisArgument { RedisArgument(rawValue) }
 }

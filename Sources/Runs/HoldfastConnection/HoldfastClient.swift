@@ -55,7 +55,7 @@ public struct HoldfastClient: Sendable {
             try settings.storeConfiguration(), scripts: JobScripts.all, transport: transport)
         var locks: LockCluster?
         do {
-            try await keys.checkServer(of: client)
+            try await keys.checkStore(of: client)
             let opened: LockCluster = try await settings.openLocks(try settings.lockConfiguration()) { _ in transport }
             locks = opened
             let runs: AgentRuns = try AgentRuns(client, keys: keys).witnessed(by: opened)

@@ -12,7 +12,7 @@ import Testing
         let closed: [(function: String, queue: String, id: String)] = [
             ("holdfast.command", "ops", "a"), ("holdfast.webhook.event", "default", "b"),
             ("holdfast.agent.wake", "default", "c"), ("add", "holdfast.webhooks", "d"), ("add", "agents", "e"),
-            ("add", "agents-0123456789ab", "f"), ("add", "default.callbacks", "g"), ("billing.pay", "default", "h"),
+            ("add", "agents:hf:shop", "f"), ("add", "default.callbacks", "g"), ("billing.pay", "default", "h"),
             ("billing.refund", "default", "i"), ("add", "default", "run-r-1-0-0123456789ab"),
             ("add", "default", "run-r-0123456789ab-2"), ("add", "default", "run-r-0123456789ab-j1-0w"),
             ("add", "default", "http-" + String(repeating: "a", count: 32)), ("add", "default", "nightly-1900000000"),

@@ -42,7 +42,8 @@ import Testing
 
         let pattern = #"\.\. ':[a-z]|'hf_|\b(ARGV|KEYS|known|node|choice)\[\d|string\.(sub|byte)\(vote"#
         let spelled = try NSRegularExpression(pattern: pattern)
-        for fragment in Self.scripts + Self.fragments {
+        // A migration names the keys of an earlier format, which the schema may not have.
+        for fragment in Self.scripts + Self.fragments where !fragment.defines.contains("migrations") {
             // The scripts of runs share this key, so Swift makes it from the schema.
             let code = fragment.ownCode.replacing(IDReservation.key(.job, id: "job"), with: "") as NSString
             for match in spelled.matches(in: code as String, range: NSRange(location: 0, length: code.length)) {

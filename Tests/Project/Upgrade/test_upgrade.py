@@ -132,6 +132,8 @@ class Installation:
         """The shop needs no change, and the new package must load it without a warning."""
         self.new.output(sys.executable, "-W", "error", "-c", "import shop")
         self.new.output(sys.executable, "-m", "holdfast_agents.replay", "shop", "--ignore", "lend")
+        with pytest.raises(AssertionError, match="workers of an earlier release still use the store"):
+            self.new.holdfast("enqueue", "default", "echo", "--store", self.servers["HOLDFAST_STORE"] + "?crash=accept")
         # The check must not have upgraded anything under the processes that still run.
         assert self.old.python("client.handle('ended').result(60)") == "ended"
 

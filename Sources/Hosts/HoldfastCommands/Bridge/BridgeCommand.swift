@@ -97,7 +97,7 @@ struct BridgeCommand: AsyncParsableCommand, ProgramRunner {
             let client: RedisClient = RedisClient(
                 store, scripts: JobScripts.all,
                 transport: NIOTransport(tls: try connection.tls.provider(for: [store]), group: loop), runtime: runtime)
-            do { try await keys.checkServer(of: client) } catch {
+            do { try await keys.checkStore(of: client) } catch {
                 await client.close()
                 throw error
             }

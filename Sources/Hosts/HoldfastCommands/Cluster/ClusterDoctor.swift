@@ -76,6 +76,7 @@ struct DoctorOptions: ParsableArguments {
             throw CommandFailure("--wait is about lock nodes: name them with --nodes", code: .usage)
         }
         if let store { ofStore = await StoreDiagnosis.examine(store, transport: transport) }
+        if let store { await ofStore?.examineFormat(of: store, transport: transport) }
         var gaps: (jobs: String?, runs: String?) = (nil, nil)
         if let store { gaps.jobs = await ofStore?.examineJobs(in: store, transport: transport) }
         if let store { gaps.runs = await ofStore?.examineRuns(in: store, transport: transport) }

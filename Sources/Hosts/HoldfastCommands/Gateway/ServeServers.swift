@@ -24,7 +24,7 @@ struct ServeServers {
         let client = RedisClient(store, scripts: JobScripts.all, transport: transport)
         let result: Result<Void, any Error>
         do {
-            try await RQKeys.configured().checkServer(of: client)
+            try await RQKeys.configured().checkStore(of: client)
             var locks: LockCluster?
             if var nodes {
                 // A renewal over HTTP needs a majority of the nodes that granted the lock.

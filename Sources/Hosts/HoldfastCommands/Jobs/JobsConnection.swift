@@ -17,7 +17,7 @@ extension ConnectionOptions {
         let client = RedisClient(store, scripts: JobScripts.all, transport: try transport(to: [store]))
         do {
             if outlastsFailover { try await client.waitForPrimary() }
-            try await RQKeys.configured().checkServer(of: client)
+            try await RQKeys.configured().checkStore(of: client)
             let value = try await body(client)
             await client.close()
             return value

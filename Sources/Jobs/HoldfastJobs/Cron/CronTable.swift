@@ -29,7 +29,11 @@ public struct CronTable: Sendable {
         _ = try await partitions.all.filter { $0.client !== target }.concurrentMap { other throws(JobsError) in
             try await other.remove(entry: entry.name)
         }
-        try await partitions[target].define(entry, json: json)
+        let part = partitions[target]
+        try await JobsError.wrapping { () async throws(RedisError) in
+            try await StoreFormat(part.client, part.keys).migrate()
+        }
+        try await part.define(entry, json: json)
     }
 
     /// Removes an entry. Jobs that are already enqueued stay.

@@ -87,7 +87,10 @@ extension QueuePartition {
         try Self.validate(jobs, ids)
         let sections = try EnqueueSection.divide(zip(jobs, ids), queue: name, trace: TraceCarrier.current()?.encoded)
         let pieces = EnqueueSection.pieces(sections)
-        try await JobsError.wrapping { () async throws(RedisError) in try await keys.checkServer(of: client) }
+        try await JobsError.wrapping { () async throws(RedisError) in
+            try await keys.checkServer(of: client)
+            try await StoreFormat(client, keys).migrate()
+        }
         guard pieces.count == 1 else {
             let waiting = zip(ids, jobs.map(\.options.dependencies)).filter { !$0.1.isEmpty }
             let (enqueued, live) = try await enqueue(

@@ -94,8 +94,7 @@ extension JobScripts {
             local due = redis.call('ZRANGEBYSCORE', times, '-inf', NOW, 'WITHSCORES', 'LIMIT', 0, tonumber($arg.most))
             for index = 1, #due, 2 do
               local entry = redis.call('HGET', $key.cron, due[index])
-              -- An earlier release gives a time to a paused entry when it defines it again.
-              if entry and redis.call('SISMEMBER', $key.cronPaused, due[index]) == 0 then
+              if entry then
                 out[#out + 1] = { due[index], due[index + 1], entry }
               else
                 redis.call('ZREM', times, due[index])

@@ -18,12 +18,19 @@ package enum Lua {
     /// - `field(hash, name)` returns a field, or ''.
     /// - `int(number)` returns a whole number as text. Use it for commands that run once per job: Redis writes the
     ///   numbers that a script passes with 17 digits, which costs more than the rest of the command.
+    ///
+    /// It ends the script if the store has a later format; see ``StoreFormat``.
     package static let basics: LuaFragment = LuaFragment(
         defines: "P call T SEC USEC NOW field written int", names: names,
         """
         local P = $prefix
         local call = redis.call
         local T = redis.call('TIME')\(TestClock.lua)
+        do
+          -- While a slot moves, the key may be on the other node, and that must not stop a heartbeat.
+          local format = tonumber(redis.pcall('GET', $key.format)) or 0
+          \(StoredFormat.refuseLater("format"))
+        end
         local SEC, USEC = tonumber(T[1]), tonumber(T[2])
         local NOW = SEC + USEC / 1000000
         local function field(hash, name)

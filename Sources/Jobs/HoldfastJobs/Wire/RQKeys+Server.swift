@@ -13,4 +13,17 @@ extension RQKeys {
             .handshakeRefused, .notSent, "it is a node of a Redis Cluster: use redis+cluster://host:port",
             server: client.server)
     }
+
+    /// As ``checkServer(of:)``, and refuses data of a later format. Scripts do that themselves, but plain reads cannot.
+    package func checkStore(of client: RedisClient) async throws(RedisError) {
+        try await checkServer(of: client)
+        let partition = await client.firstAvailablePartition()
+        // The commands that follow report a store that cannot be read.
+        let reply = try? await partition.send(
+            RedisCommand("GET", RedisArgument(on(partition).prefix + JobKey.format.rawValue)))
+        guard let format = reply?.text, Int(format) ?? 0 > StoredFormat.current else { return }
+        var error = RedisError(.handshakeRefused, .notSent, StoredFormat.refusal(of: format), server: client.server)
+        error.source = .settings
+        throw error
+    }
 }

@@ -27,11 +27,13 @@ extension Worker {
 
     /// - Returns: For how long another worker still has this name; zero if this worker has it now.
     private func sendRegistration(to partition: WorkerPartition) async throws(RedisError) -> Duration {
+        try await StoreFormat(partition.client, partition.keys).migrate()
         let host = client.runtime.hostName
         let fields: [(WorkerField, String)] = [
             (.queues, queues.map(\.text).joined(separator: ",")), (.pid, String(client.runtime.processID)),
             (.hostname, host), (.address, host), (.version, "holdfast"), (.language, "Swift 6"),
             (.state, "idle"), (.successes, "0"), (.failures, "0"), (.workingTime, "0"),
+            (.format, String(StoredFormat.current)),
         ]
         var arguments = JobScripts.Register.arguments {
             switch $0 {

@@ -3,7 +3,7 @@ import HoldfastRuntime
 
 /// The scripts that initialise a node, and give it the right to vote or take it away.
 extension LockScripts {
-    static let admission = [prepare, notice, distrust, admit]
+    static let admission = [prepare, notice, migrate, distrust, admit]
 
     enum Prepare: String, ScriptParameter { case run, cluster, nodes, index, maximumTTL }
 
@@ -53,6 +53,22 @@ extension LockScripts {
         redis.call('HSET', $key.node, $nodeField.blankRun, run, $nodeField.blankSince, string.match(server, $
           'uptime_in_seconds:(%d+)'))
         return 1
+        """)
+
+    static let migrate = RedisScript(
+        name: "node.migrate", names: names + keysOfNode,
+        contract: """
+            Brings the data of a node to the current `StoredFormat`. Those without a number need nothing but the number.
+
+            KEYS: node.
+            ARGV: none.
+            Returns: nothing.
+            Atomic: a node that was emptied meanwhile stays blank.
+            """,
+        """
+        if redis.call('HEXISTS', $key.node, $nodeField.cluster) == 1 then
+            redis.call('HSETNX', $key.node, $nodeField.format, \(StoredFormat.current))
+        end
         """)
 
     enum Distrust: String, ScriptParameter { case run }
@@ -129,7 +145,7 @@ extension LockScripts {
             $nodeField.vote, $vote.format(floor, high, tonumber($arg.maximumTTL)) .. $arg.run,
             $nodeField.cluster, $arg.cluster, $nodeField.nodes, $arg.nodes, $nodeField.index, $arg.index, $
               $nodeField.maximumTTL, $arg.maximumTTL, $nodeField.durable, $arg.isDurable,
-            $nodeField.server, $arg.server)
+            $nodeField.server, $arg.server, $nodeField.format, \(StoredFormat.current))
         """)
 
     /// The arguments of ``admit`` for a node that was judged.

@@ -117,7 +117,12 @@ final class NodeAdmitter: Admitter {
         let voting = LockNode.Standing.voting(
             VoterView.Voter(runID: checked.facts.runID, identity: checked.facts.identity, cluster: cluster.id))
         switch AdmissionRule.judge(checked.facts, cluster: cluster, peers: peers) {
-        case .voting: settle(checked, voting)
+        case .voting:
+            if checked.facts.record.format < StoredFormat.current {
+                // The node votes without its number too, and the next client tries again.
+                _ = try? await client.run(LockScripts.migrate, keys: [keys.node], idempotent: true)
+            }
+            settle(checked, voting)
         case .foreign(let reason): settle(checked, .foreign(reason))
         case .wait(let reason): settle(checked, .waiting(reason))
         case .superseded:

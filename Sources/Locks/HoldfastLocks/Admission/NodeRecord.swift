@@ -4,9 +4,10 @@ import HoldfastRedis
 struct NodeRecord: Sendable {
     private static let fields: [NodeField] = [
         .cluster, .nodes, .index, .maximumTTL, .vote, .prepared, .durable, .blankRun, .blankSince, .server, .retired,
-        .advice, .lastVoter, .claim, .recorded, .successor, .invitations,
+        .advice, .lastVoter, .claim, .recorded, .successor, .invitations, .format,
     ]
 
+    var format = StoredFormat.unnumbered
     var descriptor: ClusterDescriptor?
     var index: Int?
     /// The run id of the incarnation that may vote.
@@ -71,11 +72,15 @@ struct NodeRecord: Sendable {
     }
 
     /// Reads the replies to ``queries(_:)``.
-    /// - Throws: The error of a command; also if a reply has another shape, or the record has changed meanwhile.
+    /// - Throws: The error of a command; also if a reply has another shape, the record has changed meanwhile, or its
+    ///   format is a later one.
     init(_ results: [Result<RedisReply, RedisError>], server: String) throws(RedisError) {
         let fields = try results[1].get()
         guard let record = NodeRecord(fields), let others = try results[0].get().array, others.count == 2 else {
             throw RedisError(.server, .answered, "HMGET was answered with \(fields)", server: server)
+        }
+        guard record.format <= StoredFormat.current else {
+            throw RedisError(.server, .answered, StoredFormat.refusal(of: "\(record.format)"), server: server)
         }
         guard try results[2].get().text == others[0].text else {
             throw RedisError(.disconnected, .notSent, "its record has changed just now", server: server)
@@ -98,6 +103,7 @@ struct NodeRecord: Sendable {
             descriptor = ClusterDescriptor(
                 id: cluster, nodes: Int(clamping: nodes), maximumTTL: .milliseconds(maximum))
         }
+        if let number = values[.format]?.integer { format = Int(clamping: number) }
         index = values[.index]?.integer.map { Int(clamping: $0) }
         prepared = values[.prepared]?.text
         durable = values[.durable]?.integer == 1

@@ -83,7 +83,7 @@ private struct Observer {
         let shown = names.prefix(5).map(\.text) + (names.count > 5 ? ["\(names.count - 5) more"] : [])
         return MaintenanceCheck(
             obstacle: "only \(quorum.majority) nodes have the leases of \(shown.joined(separator: ", ")): "
-                + "wait for their next renewal, or restart a holder that runs a release before 0.7.0",
+                + "wait for their next renewal",
             leasesAtRisk: names)
     }
 

@@ -29,6 +29,8 @@ enum NodeField: String, CaseIterable {
     case successor
     /// On a server that moves have chosen: their ``Invitation``s, each behind a space.
     case invitations
+    /// The `StoredFormat` of the node's data.
+    case format
 }
 
 /// The fields of a store's ``LockChoice``, ``LockKeys/choice``.

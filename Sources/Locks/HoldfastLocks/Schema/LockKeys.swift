@@ -52,8 +52,7 @@ package final class LockKeys: Sendable {
 
     var epoch: RedisArgument { RedisArgument("\(prefix)node\(Self.epochSuffix)") }
 
-    /// The suffix of the node's key in the key of its ``Membership``. That is no field of the node's record, because
-    /// clients before 0.8.0 replace the whole record when they admit a node.
+    /// The suffix of the node's key in the key of its ``Membership``.
     static let membersSuffix: String = ":members"
 
     var members: RedisArgument { RedisArgument("\(prefix)node\(Self.membersSuffix)") }

@@ -28,7 +28,7 @@ struct Vote {
     }
 
     /// The parts of the variable `vote`, and the formats that write them. The maximum TTL is in ms. In the vote of a
-    /// store it has a plus sign, which older clients can read too.
+    /// store it has a plus sign.
     static let luaNames: LuaNames = {
         let highStart = tokenDigits + 2
         let ttlStart = highStart + tokenDigits + 1

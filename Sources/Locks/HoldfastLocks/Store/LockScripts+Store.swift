@@ -33,7 +33,9 @@ extension LockScripts {
         local choice = redis.call('HMGET', $key.choice, $list(choice: $choiceField.nodes, $choiceField.servers, $
           $choiceField.longest, $choiceField.term, $choiceField.evicted, $choiceField.since))
         local node = redis.call('HMGET', $key.node, $list(node: $nodeField.cluster, $nodeField.nodes, $
-          $nodeField.maximumTTL, $nodeField.vote, $nodeField.durable, $nodeField.server))
+          $nodeField.maximumTTL, $nodeField.vote, $nodeField.durable, $nodeField.server, $nodeField.format))
+        local format = tonumber($node.format) or \(StoredFormat.unnumbered)
+        \(StoredFormat.refuseLater("format"))
         if $choice.nodes == $choiceWord.moving then return {$storeReply.moving} end
         local isChosen = $choice.nodes == $choiceWord.store or $node.nodes == '1' and (not $choice.nodes $
           or $choice.nodes == $node.cluster)
@@ -51,8 +53,10 @@ extension LockScripts {
             redis.call('HDEL', $key.node, $nodeField.evicted)
         end
         local isCurrent = voter == run and not $hasForgotten
-        if isCurrent and isOfStore and $choice.nodes == $choiceWord.store then return {$storeReply.voting, id, limit} $
-          end
+        if isCurrent and isOfStore and $choice.nodes == $choiceWord.store then
+            if not $node.format then redis.call('HSET', $key.node, $nodeField.format, \(StoredFormat.current)) end
+            return {$storeReply.voting, id, limit}
+        end
         local isWhole = voter ~= '' and voter ~= run and $node.durable == '1' and $arg.isDurable == '1'
             and ($arg.neverFailsOver == '1' or $arg.server ~= '' and $arg.server == $node.server)
         local time, promoted, evicted = redis.call('TIME'), $formerPrimary, $evictedKeys
@@ -81,7 +85,7 @@ extension LockScripts {
         redis.call('HSET', $key.node, $nodeField.vote, $vote.formatOfStore(floor, floor, limit) .. run,
             $nodeField.cluster, id, $nodeField.nodes, 1, $nodeField.index, 0, $nodeField.maximumTTL, limit, $
               $nodeField.durable, $arg.isDurable, $nodeField.server, $arg.server,
-            $nodeField.promoted, promoted)
+            $nodeField.promoted, promoted, $nodeField.format, \(StoredFormat.current))
         if guardsEviction then redis.call('HSET', $key.node, $nodeField.evicted, evicted) end
         if isWhole then \(keepEpoch(of: "voter", for: "run", in: names)) end
         return {$storeReply.voting, id, limit}

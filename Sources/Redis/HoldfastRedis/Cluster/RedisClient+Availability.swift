@@ -44,7 +44,7 @@ extension RedisClient {
     }
 
     /// The lowest partition that is up, or else the first one.
-    func firstAvailablePartition() async -> RedisClient {
+    package func firstAvailablePartition() async -> RedisClient {
         guard isPartitioned else { return self }
         for partition in partitions {
             if await partition.isAvailable() { return partition }

@@ -16,7 +16,7 @@ public final class RedisScript: Sendable {
     /// Whether the script relies on the server's run id. A user who may not call INFO is refused then.
     package let needsRunID: Bool
     /// See ``durable``.
-    let needsDurability: Bool
+    package let needsDurability: Bool
     /// For a reviewer: what the script does, its KEYS and its ARGV, what it returns, and what is atomic.
     package let contract: String
     /// How it was written and assembled; nil for plain Lua.

@@ -98,7 +98,7 @@ final class KeptExecution: Sendable {
         guard record.keptBy == last.owner.activation.execution,
             let idle = await last.idle.value(onCancel: { last.idle.resolve(nil) })
         else { return false }
-        // Every worker counts its entries, also one of an earlier release, and writes one before it executes any code.
+        // Every worker counts its entries, and writes one before it executes any code.
         return idle.owned == record.owned && secrets == setting.request.context.secrets
             && idle.stream.adopt(owner.activation)
     }

@@ -103,20 +103,19 @@ extension AgentRuns {
         }
     }
 
-    /// Gives a new job to runs whose own job was canceled or deleted, and to runs that a process of an earlier release
-    /// has left on its private queue. Workers of agents call this every few seconds.
+    /// Gives a new job to runs whose own job was canceled or deleted. Workers of agents call this every few seconds.
     ///
-    /// - Returns: the ids of the runs that have left a private queue.
+    /// - Returns: the ids of these runs.
     /// - Throws: ``RunError``
     @discardableResult
     public func adoptOrphans() async throws(RunError) -> [String] {
         try await store.partitions.concurrentMap { part throws(RunError) -> RedisReply? in
             // For an idle worker one command is enough.
-            let sets: [RedisArgument] = ["attached", "runs:queued", "runs:running"].map {
+            let sets: [RedisArgument] = ["runs:queued", "runs:running"].map {
                 RedisArgument("\(part.keys.prefix):hf:\($0)")
             }
             guard try await part.send(RedisCommand("EXISTS", arguments: sets)).integer != 0 else { return nil }
-            return try await part.takeOver(OwnerScripts.adopt, [20, 15_000], afterOutage: Self.attachedLease)
+            return try await part.takeOver(OwnerScripts.adopt, [20], afterOutage: Self.attachedLease)
         }.flatMap { $0?.array ?? [] }.compactMap(\.text)
     }
 

@@ -8,8 +8,6 @@ package enum RunNames {
     private static let stemDigits: Int = 12
     private static let keyedPrefix: String = "http-"
     private static let keyedDigits: Int = 32
-    private static let queuePrefix: String = "\(QueueName.agents)-"
-    private static let queueDigits: Int = 12
 
     /// The beginning of the ids of a run's jobs: readable, and unique to the run.
     /// - Parameter salt: Makes another name with the same readable part.
@@ -47,10 +45,9 @@ package enum RunNames {
         return false
     }
 
-    /// Whether this is the queue of all runs, one of its subqueues, or a private queue of an earlier release.
+    /// Whether this is the queue of all runs, or one of its subqueues.
     package static func isOfRuns(queue: String) -> Bool {
         queue == QueueName.agents.text || queue.utf8.starts(with: "\(QueueName.agents)\(QueueName.subqueueMark)".utf8)
-            || queue.hasPrefix(queuePrefix) && isHex(queue.dropFirst(queuePrefix.count), count: queueDigits)
     }
 
     private static func isHex(_ text: Substring, count: Int) -> Bool {

@@ -2,7 +2,7 @@ package import HoldfastRedis
 
 /// The fields of a run's record, which is the hash `P:hf:run:ID`. Scripts and ``RunRecord`` read them by these names.
 ///
-/// Fields may be added. None may be renamed, because stored runs and the workers of earlier releases have them.
+/// Fields may be added. A new name for one needs a migration; see `StoreFormat`.
 package enum RunField: String, Sendable, CaseIterable {
     // Set at the start.
 

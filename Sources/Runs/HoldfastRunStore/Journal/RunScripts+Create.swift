@@ -73,7 +73,7 @@ extension RunScripts {
                   $run.keep, keep, $run.thread, name, $run.parent, parent, $run.agent, agent, $run.created, micros,
                   $run.trace, trace, $run.webhook, webhook)
                 if secrets ~= '' then call('HSET', run(id), $run.secrets, secrets) end
-                -- An earlier release deletes a run without its stream.
+                -- Release 0.1.0 has deleted runs without their streams.
                 call('DEL', stream(id), absence('run', id))
                 if name ~= '' then touch('thread', name) end
                 for key in string.gmatch(eventKeys, '%S+') do call('HSET', run(id), key, '0') end

@@ -15,7 +15,6 @@ package import HoldfastRedis
 /// | `P:hf:files:ID` | its attachments, by their digests, and the entries with large results |
 /// | `P:hf:runs:STATUS` | the runs with one status, by the time of its last change |
 /// | `P:hf:approvals` | open questions, `ID:STEP:INDEX`, by the time when they were asked |
-/// | `P:hf:attached` | runs that a process of an earlier release executes on a private queue |
 /// | `P:hf:thread:NAME`, `P:hf:line:NAME` | a conversation: its active run, memory and reads, and the runs that wait |
 /// | `P:hf:watch:ID`, `P:hf:watch:stop:ID` | the channels that announce new entries, and a cancellation |
 package enum RunScripts {

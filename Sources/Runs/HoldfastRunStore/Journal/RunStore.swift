@@ -126,6 +126,7 @@ package struct RunStore: Sendable {
         _ script: RedisScript, _ arguments: [RedisArgument], isIdempotent: Bool = true
     ) async throws(RunError) -> RedisReply {
         do {
+            if script.needsDurability { try await StoreFormat(client, keys).migrate() }
             return try await client.run(
                 script, keys: [], arguments: [RedisArgument(keys.prefix)] + arguments, idempotent: isIdempotent)
         } catch { throw .store(error) }

@@ -2,7 +2,7 @@ import HoldfastRedis
 
 /// The Redis keys of runs, behind RQ's prefix and `:hf:`. Most are followed by names, each after a colon.
 ///
-/// Keys may be added. None may change, because stored runs and the workers of earlier releases have them.
+/// Keys may be added. A change needs a migration; see `StoreFormat`.
 package enum RunStoreKey: String, Sendable, CaseIterable {
     /// For a run's id: its hash of ``RunField``, the stream of its entries, the set of its live children, the hash of
     /// its attachments and large results, and the stream of its output.
@@ -23,7 +23,7 @@ package enum RunStoreKey: String, Sendable, CaseIterable {
     case thread, line
 
     /// See ``RouteScripts``, ``OwnerScripts`` and ``ParkingScripts``.
-    case routes, served, attached, parked
+    case routes, served, parked
     /// See ``RunConcurrency/lua`` and ``SharedGates``.
     case slots, slotline
     case sharedSlots = "shared-slots"

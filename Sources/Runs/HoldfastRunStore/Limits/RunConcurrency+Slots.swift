@@ -79,7 +79,7 @@ extension RunConcurrency {
             for at = $#arg.rest, #ARGV, 2 do
               local gate = ARGV[at]
               if call('SISMEMBER', slots(gate), id) == 0 then
-                -- A worker of an earlier release frees no slot, and neither does a caller that has died.
+                -- A caller that has died frees no slot.
                 for _, other in ipairs(call('SRANDMEMBER', slots(gate), 3)) do
                   local isIdle = field(run(other), $run.status) == 'waiting' and field(run(other), $run.gate) == ''
                   if isIdle or not live(other) or isAbandoned(other) then call('SREM', slots(gate), other) end

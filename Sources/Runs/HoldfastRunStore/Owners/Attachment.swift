@@ -121,6 +121,7 @@ extension RunStore {
         _ script: RedisScript, _ arguments: [RedisArgument], afterOutage pause: Duration
     ) async throws(RunError) -> RedisReply? {
         do {
+            try await StoreFormat(client, keys).migrate()
             return try await client.run(script, arguments: [RedisArgument(keys.prefix)] + arguments, afterOutage: pause)
         } catch { throw .store(error) }
     }

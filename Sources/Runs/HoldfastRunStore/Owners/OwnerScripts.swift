@@ -45,10 +45,6 @@ package enum OwnerScripts {
               call('LREM', $key.queue(queue), 1, job)
               call('ZREM', $key.scheduled(queue), job)
               call('DEL', hash)
-              if call('ZREM', $runKey.attached, id) == 1 and string.find(queue, '^agents%-%x+$') then
-                call('SREM', $key.queues, $key.queue(queue))
-                call('DEL', $key.queueWorkers(queue))
-              end
             end
 
             """
@@ -152,36 +148,24 @@ package enum OwnerScripts {
             """)
 
     package static let adopt: RedisScript = RedisScript(
-        ofRuns: "agent.adopt", parameters: "most timeout",
+        ofRuns: "agent.adopt", parameters: "most",
         contract: """
-            Gives a new job to runs whose job somebody has canceled, stopped or deleted, and to runs that a process of
-            an earlier release has left on its private queue. A job that has failed stays, so that people see why.
+            Gives a new job to runs whose job somebody has canceled, stopped or deleted. A job that has failed stays, so
+            that people see why.
 
-            - ARGV: prefix; how many runs to check; for how many ms a run may wait for its process.
-            - Returns: the ids of the runs that have left a private queue.
+            - ARGV: prefix; how many runs to check.
+            - Returns: the ids of these runs.
             Atomic: for the same reason as `attach`.
             """,
         lua + """
             local adopted = {}
-            for _, id in ipairs(call('ZRANGE', $runKey.attached, 0, tonumber($arg.most) - 1)) do
-              local known = record(run(id), $run.status, $run.updated, $run.queue, $run.job)
-              local status, queue, job = known.status, known.queue, known.job
-              -- Move the run to the end of the set, so that all runs are checked in turn.
-              call('ZADD', $runKey.attached, int(MS), id)
-              if not status or over[status] or status == 'waiting' then
-                call('ZREM', $runKey.attached, id)
-              elseif status == 'running' or status == 'queued' and MS - known.updated > tonumber($arg.timeout) then
-                if select(2, owner(queue, job)) <= 0 then
-                  dismiss(id, queue, job)
-                  activate(id)
-                  adopted[#adopted + 1] = id
-                end
-              end
-            end
             for _, status in ipairs({ 'queued', 'running' }) do
               for _, id in ipairs(call('ZRANDMEMBER', $runKey.runs(status), $arg.most) or {}) do
                 local state = field(run(id), $run.status) == status and jobState(id)
-                if state == '' or state == 'canceled' or state == 'stopped' then restart(id) end
+                if state == '' or state == 'canceled' or state == 'stopped' then
+                  restart(id)
+                  adopted[#adopted + 1] = id
+                end
               end
             end
             return adopted

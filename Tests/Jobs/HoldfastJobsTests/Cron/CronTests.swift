@@ -209,7 +209,7 @@ import Testing
             #expect(try await table.remove("report"))
             #expect(try await table.remove("report") == false)
             #expect(try await table.entries().isEmpty)
-            #expect(try await redis.text("DBSIZE") == "0")
+            #expect(try await redis.client.send(RedisCommand("KEYS", "*")).array?.map(\.text) == ["rq:hf:format"])
         }
     }
 

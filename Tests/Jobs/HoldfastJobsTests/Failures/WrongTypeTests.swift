@@ -250,6 +250,7 @@ import Testing
             ]
             let refusal = await #expect(throws: JobsError.self) { try await queue.enqueue(jobs) }
             #expect(refusal?.redis?.serverPrefix == "WRONGTYPE" && refusal?.redis?.outcome == .answered)
+            try await redis.client.send(RedisCommand("DEL", "rq:hf:format"))
             #expect(try await redis.text("DBSIZE") == "1", "something was written beside \(key)")
             try await clear(key, redis)
             #expect(try await queue.enqueue(jobs).count == 5)

@@ -93,7 +93,7 @@ struct KeyFamily: Hashable, CustomStringConvertible {
             ("rq:cron_schedulers", "zset", .never), ("rq:cron_scheduler:*", "hash", .always),
             ("rq:cron_jobs", "zset", .never), ("rq:cron_job:*:jobs", "zset", .always),
             ("rq:hf:cron", "hash", .never), ("rq:hf:cron:next", "zset", .never), ("rq:hf:unique", "hash", .never),
-            ("rq:hf:keep:*", "hash", .never), ("rq:hf:ended:*", "zset", .never),
+            ("rq:hf:format", "string", .never), ("rq:hf:keep:*", "hash", .never), ("rq:hf:ended:*", "zset", .never),
             ("rq:rl-keys", "set", .never), ("rq:rl:*", "hash", .never), ("rq:hf:refill", "string", .always),
             ("rq:hf:due:*", "string", .always), ("rq:hf:wakes", "zset", .never), ("rq:hf:wake:*", "set", .never),
             ("rq:hf:woken:*", "hash", .always), ("rq:hf:staged", "zset", .never), ("rq:hf:batches", "zset", .never),

@@ -21,7 +21,9 @@ struct Keyspace {
 
     static func read(_ client: RedisClient) async throws -> Keyspace {
         var entries: [String: Entry] = [:]
-        for name in (try await client.send(RedisCommand("KEYS", "*")).array ?? []).compactMap(\.text) {
+        let names = (try await client.send(RedisCommand("KEYS", "*")).array ?? []).compactMap(\.text)
+        // A client writes this key only once, also if a test empties the server.
+        for name in names where name != "rq:hf:format" {
             let key = RedisArgument(name)
             let type = try await client.send(RedisCommand("TYPE", key)).text ?? ""
             let ttl = try await client.send(RedisCommand("TTL", key)).integer ?? 0

@@ -108,7 +108,7 @@ import Testing
             let completing = try await redis.commands()
             // HMGET, HSET; HSET, XADD, EXPIRE, EXPIRE; and some for the whole batch.
             #expect(taking <= 200 * 2 + 15, "\(taking) commands to take 200 jobs")
-            #expect(completing <= 200 * 4 + 13, "\(completing) commands to complete 200 jobs")
+            #expect(completing <= 200 * 4 + 14, "\(completing) commands to complete 200 jobs")
         }
     }
 

@@ -79,7 +79,7 @@ import Testing
     @Test func aRecordIsReadAsTheScriptsReadItOrIsDamaged() throws {
         func record(_ vote: String?, cluster: String? = "c") throws -> NodeRecord {
             func field(_ text: String?) -> RedisReply { text.map { .bytes(Array($0.utf8)) } ?? .null }
-            let fields = ([cluster, "3", "1", "60000", vote, nil, "1"] + Array(repeating: nil, count: 10)).map(field)
+            let fields = ([cluster, "3", "1", "60000", vote, nil, "1"] + Array(repeating: nil, count: 11)).map(field)
             return try #require(NodeRecord(.array(fields)))
         }
         let whole = try record("0000000000000100 0000000000001124 000000060000 abc")

@@ -86,7 +86,8 @@ struct Sample: Sendable {
             cluster, store: shards?.storeURLs[0], memo, runtime, in: directory,
             finally: { for servers in [cluster, shards] { await servers?.stop(grace: .seconds(2)) } }
         ) {
-            try await body($0) { seconds in
+            try await $0.outliveWorkers()
+            return try await body($0) { seconds in
                 try clock.set(ahead: seconds - age)
                 runtime.setWallTime(ahead: .seconds(seconds - age))
             }
@@ -96,6 +97,16 @@ struct Sample: Sendable {
     // MARK: -
 
     private static let nodes = 3
+
+    /// The workers of the sample were killed, and a migration waits until their names are free. Other times must stand.
+    private func outliveWorkers() async throws {
+        let workers = RedisArgument(store.configuration.key("rq:workers"))
+        for key in try await store.send(RedisCommand("SMEMBERS", workers)).array ?? [] {
+            let worker = RedisArgument(key.bytes ?? [])
+            guard try await store.send(RedisCommand("HGET", worker, "version")).text == "holdfast" else { continue }
+            try await store.send(RedisCommand("HSET", worker, "hf_until", 0))
+        }
+    }
 
     /// While the clock is behind, the timed waits of the allocator's thread end at once, and it keeps a processor busy.
     private static let settings = [ServerSetting("jemalloc-bg-thread", "no")]

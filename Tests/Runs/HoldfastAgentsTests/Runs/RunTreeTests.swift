@@ -131,6 +131,24 @@ import Testing
         }
     }
 
+    /// Release 0.1.0 has kept the job of a run that its caller executed on a queue of that caller.
+    @Test func aRunOnAPrivateQueueIsMigrated() async throws {
+        try await RunFixture.with { fixture in
+            try await fixture.runs.start("test", "go", id: "r")
+            let commands = [
+                RedisCommand("RENAME", "rq:queue:agents", "rq:queue:agents-0123456789ab"),
+                RedisCommand("HSET", "rq:hf:run:r", "queue", "agents-0123456789ab"),
+                RedisCommand("ZADD", "rq:hf:attached", 1, "r"), RedisCommand("DEL", "rq:hf:format"),
+            ]
+            for command in commands { try await fixture.client.send(command) }
+            while try await !StoreFormat(fixture.client, .standard).advance(by: 1) {}
+            let left = RedisCommand("EXISTS", "rq:hf:attached", "rq:queue:agents-0123456789ab")
+            #expect(try await fixture.client.send(left).integer == 0)
+            #expect(try await fixture.runs.adoptOrphans() == ["r"])
+            try await fixture.serving({ _ in Agent(model: EchoModel()) }) { try await fixture.until(.completed) }
+        }
+    }
+
     @Test func aRunThatIsNoChildWakesThoseThatWaitForIt() async throws {
         try await RunFixture.with { fixture in
             let other = try Agent.scripted(
