@@ -27,9 +27,8 @@ extension LockScripts {
         contract: """
             Takes a node out of its cluster for good. Releases still work, and the high-water mark stays.
 
-            Clients before 0.7.0 do not know the fields of a retirement. So the node also gets a cluster id that no
-            other node has. They refuse such a node, and print that id, which therefore holds the advice. A single node
-            would be its own majority, so it gets another size as well.
+            Its cluster id becomes empty, so it is neither blank nor in any cluster. A single node also gets the size 0,
+            because a store with the size 1 is its own lock node.
 
             KEYS: node.
             ARGV: run id, the cluster's id, its size, the node's index, the maximum TTL in ms, what clients should do.
@@ -45,8 +44,7 @@ extension LockScripts {
         if not $node.retired then redis.call('HSET', $key.node, $nodeField.lastVoter, $vote.voter) end
         redis.call('HSET', $key.node, $nodeField.vote, $vote.withoutVoter, $nodeField.retired, $arg.cluster,
             $nodeField.advice, $arg.advice, $nodeField.index, $arg.index, $nodeField.maximumTTL, $arg.maximumTTL,
-            $nodeField.cluster, $arg.cluster .. '/' .. $arg.index .. ' (' .. $arg.advice .. ')',
-            $nodeField.nodes, $arg.nodes == '1' and 0 or $arg.nodes)
+            $nodeField.cluster, '', $nodeField.nodes, $arg.nodes == '1' and 0 or $arg.nodes)
         redis.call('HDEL', $key.node, $nodeField.durable, $nodeField.prepared)
         return 1
         """)

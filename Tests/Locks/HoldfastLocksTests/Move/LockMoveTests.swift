@@ -49,21 +49,19 @@ import Testing
     }
 
     /// Earlier releases have these rules, and do not read the fields of a retirement.
-    @Test func aRetiredNodeRefusesEarlierReleasesAlsoAfterARestart() async throws {
+    @Test func aRetiredNodeStaysRetiredAfterARestart() async throws {
         try await MoveStage.with(spares: 3, maximumTTL: Self.ttl) { stage in
             let cluster = try #require(stage.old.descriptor)
             try await stage.move(to: 3...5, withStore: false)
             await stage.cluster.nodes[0].kill()
             try await stage.cluster.nodes[0].restart()
-            var descriptors: Set<ClusterDescriptor?> = []
             for node in stage.old.nodes {
                 try await eventually { (try? await NodeSighting(of: node.client, stage.old.keys)) != nil }
                 let seen = try await NodeSighting(of: node.client, stage.old.keys)
-                var facts = AdmissionRule.Node(
+                let facts = AdmissionRule.Node(
                     record: seen.record, index: node.index, runID: seen.runID, uptime: .seconds(99),
                     syncsEveryWrite: true, neverFailsOver: true)
-                facts.record.retirement = nil
-                descriptors.insert(facts.record.descriptor)
+                #expect(!facts.belongs(to: cluster))
                 guard
                     case .foreign(let reason) = AdmissionRule.judge(
                         facts, cluster: cluster, peers: .init(highs: [0, 0]))
@@ -73,7 +71,6 @@ import Testing
                 }
                 #expect(reason.contains("\(stage.cluster.nodes[3].port)") && !facts.isAdmitted)
             }
-            #expect(descriptors.count == 3, "a new client finds no cluster that a majority shows")
             await #expect(throws: LockError.self) { try await LockCluster.initialize(stage.old.configuration) }
             await #expect(throws: AdmissionError.self) {
                 try await LockCluster.admit(1, of: stage.old.configuration, floor: .fromClock)
