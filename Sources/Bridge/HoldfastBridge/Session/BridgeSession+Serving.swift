@@ -27,8 +27,9 @@ import Synchronization
 //
 // `kind` describes the code: its `framework`, its `module`, the modules it was `moved_from`, and a `revision` of your
 // choice. Code of another framework or module does not get the run. `execute` returns the `revision` with which the
-// run began, or 0, and for a fork its `original_thread`. The flag `page` says that a message of a web page starts the
-// run. `thread.make_way` cancels only such a run, and only while all its questions ask for a permission.
+// run began, or 0, its ``ReplayRules`` in `replay_rules`, and for a fork its `original_thread`. The flag `page` says
+// that a message of a web page starts the run. `thread.make_way` cancels only such a run, and only while all its
+// questions ask for a permission.
 //
 // `serve` makes the client a worker for the names in `workflows`:
 //

@@ -136,7 +136,7 @@ final class RemoteExecution: Sendable {
         var findsUndos = false
         var hasLeft: Bool = false
         var token: Int64 = 0
-        var isOfEarlierRun: Bool = false
+        var replayRules = ReplayRules()
     }
 
     let request: Int64
@@ -203,7 +203,7 @@ final class RemoteExecution: Sendable {
     /// - Returns: nil if the step is wrong. Its request has got the error then.
     private func order(_ given: Fields, for request: Int64) -> StepOrder? {
         var fields: Fields = given
-        fields.isOfEarlierRun = state.withLock { $0.isOfEarlierRun }
+        fields.replayRules = state.withLock { $0.replayRules }
         var context: StepContext = self.context
         context.token = state.withLock { $0.token }
         do {
@@ -288,7 +288,8 @@ final class RemoteExecution: Sendable {
         let parameters: JSONValue = wanted.kind?.parameters.map { .texts($0) } ?? .null
         let trace: [String: String] = (TraceCarrier.current() ?? wanted.trace)?.headers ?? [:]
         state.withLock { ($0.open, $0.token, $0.output) = (channel, token, RemoteOutput(environment)) }
-        state.withLock { $0.isOfEarlierRun = wanted.kind?.revision == 0 }
+        let rules = ReplayRules(kind: wanted.kind, request: wanted)
+        state.withLock { $0.replayRules = rules }
         peer.tell(
             "execute", to: request,
             [
@@ -296,6 +297,7 @@ final class RemoteExecution: Sendable {
                 "input": .string(wanted.input), "thread": .text(wanted.thread), "token": .integer(token),
                 "settings": wanted.settings["client"] ?? .null, "trace": .object(trace.mapValues { .string($0) }),
                 "revision": .integer(Int64(wanted.kind?.revision ?? 0)), "parameters": parameters,
+                "replay_rules": rules.json,
                 "original_thread": .text(wanted.originalThread), "framework": .text(wanted.kind?.framework),
                 "due": wanted.due.map { .number($0.seconds) } ?? .null,
                 "context": .object(wanted.context.all.mapValues { .string($0) }),

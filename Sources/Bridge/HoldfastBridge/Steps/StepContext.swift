@@ -172,7 +172,7 @@ struct StepContext: Sendable {
             order.answerPlace = AnswerPlace(
                 answer: answer, index: Int(index), size: Int(try step.integer("answer_size")))
         }
-        if !step.isOfEarlierRun { order.author = try step.optionalText("author").map(Author.init) }
+        if !step.replayRules.hasOneAuthor { order.author = try step.optionalText("author").map(Author.init) }
         order.author?.predecessors = try step.texts("follows").map(Author.init)
         order.author?.cohorts = try step.texts("cohorts")
         if step.flag("repeats") { order.tool.rules.repeater = repeater { openRequest($0) ?? request } }
@@ -181,7 +181,7 @@ struct StepContext: Sendable {
         order.heldLocks = Set(try step.texts("held"))
         order.blocksCode = step.flag("blocks_loop")
         if var described = step["undo"].map(Fields.init) {
-            described.isOfEarlierRun = step.isOfEarlierRun
+            described.replayRules = step.replayRules
             order.undo = try undo(
                 described, kind == "run" ? described["arguments"] ?? [:] : arguments, of: order.tool.rules,
                 for: request, openRequest: openRequest)
@@ -234,7 +234,7 @@ struct StepContext: Sendable {
         var readers: [String: AnyTool] = [:]
         for (name, rules) in described {
             var fields: Fields = Fields(.object((rules.object ?? [:]).merging(["name": .string(name)]) { $1 }))
-            fields.isOfEarlierRun = step.isOfEarlierRun
+            fields.replayRules = step.replayRules
             readers[name] = try code(fields, .null) { _ in (request, ["reread": .string(name)]) }.tool
         }
         return readers

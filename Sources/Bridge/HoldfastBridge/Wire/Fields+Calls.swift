@@ -9,7 +9,7 @@ extension Fields {
 
     func rules(effect: ToolEffect? = nil) throws(BridgeError) -> ToolRules {
         var rules: ToolRules
-        do { rules = try ToolRules(json, effect: effect, hasPlainStars: isOfEarlierRun) } catch {
+        do { rules = try ToolRules(json, effect: effect, replaying: replayRules) } catch {
             throw BridgeError(.invalid, error.description)
         }
         if self["name_values"] != nil || self["name_function"] != nil {

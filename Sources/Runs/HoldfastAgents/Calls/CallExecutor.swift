@@ -61,8 +61,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
     var witness: WitnessedRun?
     /// For each key of a ``ReadSet``, its part of ``Rechecker/steps``.
     var readingSteps: [String: [String: Rechecker.Step]] = [:]
-    /// Whether any read of a name replaces all others, as the code of a run that an earlier release began expects.
-    let keepsOneRead: Bool
+    let replayRules: ReplayRules
     let mask: SecretMask
     let stream: StreamWriter
     /// The output of a workflow's code between its steps.
@@ -72,7 +71,7 @@ struct CallExecutor<State: RunProjection>: Sendable {
     init(_ state: State, _ entries: [RunEntry], _ journal: RunJournal, on host: RunHost, timeLimit: Duration? = nil) {
         (self.state, self.journal, self.host) = (state, journal, host)
         mask = SecretMask(context: host.context)
-        keepsOneRead = entries.runKind.map { $0.isCode && $0.revision == 0 } ?? false
+        replayRules = ReplayRules(kind: entries.runKind)
         witness = host.marks.map { WitnessedRun($0, entries: entries, runtime: host.runtime) }
         for entry in entries {
             self.state.apply(entry)

@@ -109,7 +109,7 @@ extension CallExecutor {
 
     /// Ends a call for a conflict, or asks a person if it may have taken effect before.
     mutating func refuse(_ index: Int, _ order: CallOrder, _ conflict: Conflict) async throws(RunError) {
-        if !keepsOneRead, !state.calls.mayBeUnderWay(index, order.tool),
+        if !replayRules.keepsOneRead, !state.calls.mayBeUnderWay(index, order.tool),
             let failure = state.calls.failure(ofRepeated: conflict, index, order)
         {
             try await note(state.calls.end(index, order, .failed(failure)), index)

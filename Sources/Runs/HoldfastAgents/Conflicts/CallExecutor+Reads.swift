@@ -52,7 +52,7 @@ extension CallExecutor {
                 read.tool = order.tool.name
                 read.answer = answer
                 read.isByModel = order.readers != nil
-                if keepsOneRead, key != ReadSet.tagKey { read.source = "" }
+                if replayRules.keepsOneRead, key != ReadSet.tagKey { read.source = "" }
                 return read
             }
         }
@@ -84,7 +84,7 @@ extension CallExecutor {
         of attempt: AgentLoop.PlannedCall, _ order: CallOrder, _ found: CallAccess.Findings
     ) -> ReadSet.Reads {
         var read: NameRead = NameRead(by: order.tool.name)
-        read.source = keepsOneRead ? "" : NameRead.source(of: order.tool.name, order.arguments)
+        read.source = replayRules.keepsOneRead ? "" : NameRead.source(of: order.tool.name, order.arguments)
         read.answer = state.calls.answer(of: attempt.context.index, order.answer)
         read.isByModel = order.readers != nil
         read.time = runtime.wallTime

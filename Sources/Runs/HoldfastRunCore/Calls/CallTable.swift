@@ -153,9 +153,7 @@ package struct CallTable: Sendable {
     package private(set) var voidReservations: [CapReservation] = []
     /// Whether the store has lost calls of this run. A key may then have been used for two different calls.
     private(set) var hasLostCalls: Bool = false
-    /// Whether a failure in the journal proves that nothing happened. Otherwise a step that is repeated after it must
-    /// find its old job or task, and not start another.
-    private var areFailuresProven: Bool = true
+    private var rules = ReplayRules()
 
     package init(caller: Caller) { self.caller = caller }
 
@@ -224,7 +222,7 @@ package struct CallTable: Sendable {
     /// Lets a new call take over the step that it repeats.
     private mutating func resolve(_ call: Call) -> Call {
         guard call.outcome == nil, call.keyPlace == nil, let place = call.wanted.repeatedPlace, contains(place),
-            let resolved = call.repeating(self[place], at: place, anew: areFailuresProven)
+            let resolved = call.repeating(self[place], at: place, anew: !rules.doubtsFailures)
         else { return call }
         steps[place.step - 1][place.index].setAside = .repeated
         return resolved
@@ -336,7 +334,7 @@ package struct CallTable: Sendable {
         case .parked(_, let places): takeBack(places)
         case .rewound(let rewind, _): apply(rewind)
         case .created(let request):
-            (areFailuresProven, reads) = (!request.isOfEarlierRelease, request.reads)
+            (rules, reads) = (ReplayRules(kind: request.kind, request: request), request.reads)
             origins = CallOrigins(request)
         case .carried(let carried):
             reads.inherit(carried: carried)
@@ -411,7 +409,7 @@ package struct CallTable: Sendable {
             let isSpared: Bool = spared.contains(CallPlace(step: steps.count + 1, index: index))
             if isSpared, calls[index].outcome != nil { continue }
             retractReads(of: calls[index])
-            calls[index].reopen(repeatsFailures: caller == .program, anew: areFailuresProven)
+            calls[index].reopen(repeatsFailures: caller == .program, anew: !rules.doubtsFailures)
             if !isSpared { calls[index].isWithdrawn = false }
         }
         append(calls)
@@ -428,7 +426,7 @@ package struct CallTable: Sendable {
         for index in places.map(\.index) where calls.indices.contains(index) {
             let call = calls[index]
             retractReads(of: call)
-            calls[index].reopen(repeatsFailures: true, anew: areFailuresProven)
+            calls[index].reopen(repeatsFailures: true, anew: !rules.doubtsFailures)
             calls[index].isWithdrawn = false
             // A cancellation may come before the next attempt, and must not report a doubt.
             if !call.mayHaveTakenEffect { calls[index].controls.isRolledBack = true }

@@ -12,7 +12,7 @@ extension RunRequest {
         (request.kind, request.originals, request.originalThread) = (nil, [], nil)
         (request.published, request.due, request.startedIn) = ([:], nil, nil)
         // The digest of a request must be the same in every release.
-        (request.isOfEarlierRelease, request.history) = (true, nil)
+        (request.format, request.history) = (0, nil)
         return request.json
     }
 
@@ -26,7 +26,7 @@ extension RunRequest {
         members["history"] = history?.json
         if !reads.isEmpty { members["reads"] = reads.json }
         members["tokens"] = tokens.map { .integer(Int64($0)) }
-        if !isOfEarlierRelease { members["format"] = 3 }
+        if format > 0 { members["format"] = .integer(format) }
         members["inherited"] = inherited?.json
         if !labels.isEmpty { members["labels"] = JSONValue(texts: labels) }
         if !context.values.isEmpty { members["context"] = JSONValue(texts: context.values) }
@@ -61,7 +61,7 @@ extension RunRequest {
         history = reader.json["history"].map(StepHistory.init)
         reads = ReadSet(stored: reader.json["reads"])
         tokens = reader.json["tokens"]?.integer.map { Int($0) }
-        isOfEarlierRelease = reader.json["format"] == nil
+        format = reader.json["format"]?.integer ?? 0
         inherited = reader.json["inherited"].map(RunInheritance.init)
         labels = reader.json["labels"]?.texts ?? [:]
         context.values = reader.json["context"]?.texts ?? [:]

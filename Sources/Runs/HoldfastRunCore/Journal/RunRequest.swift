@@ -67,8 +67,9 @@ public struct RunRequest: Sendable, Hashable {
     package var undoes: String?
     /// Whether Holdfast has made the request; see ``InternalWork``. The journal does not have this, so no copy has it.
     package var isInternal: Bool = false
-    /// Whether an earlier release has started the run. Those recorded a job that may have acted as a plain failure.
-    var isOfEarlierRelease: Bool = false
+    /// That of the release that has started the run, or 0 if it wrote none; see ``ReplayRules``.
+    var format = Self.currentFormat
+    static let currentFormat: Int64 = 3
 
     public init(
         agent: String, input: String, settings: JSONValue = .null, thread: String? = nil, parent: String? = nil
@@ -95,7 +96,7 @@ public struct RunRequest: Sendable, Hashable {
     /// customer, also one that it has only from the run that has started it.
     package mutating func detach() {
         (thread, parent, tokens, inherited, startedBy) = (nil, nil, nil, nil, nil)
-        (isOfEarlierRelease, delay, forwardsEvents, link) = (false, nil, false, nil)
+        (format, delay, forwardsEvents, link) = (Self.currentFormat, nil, false, nil)
         (startedIn, undoes) = (StartingCall.current ?? startedIn?.withoutKey, nil)
     }
 }

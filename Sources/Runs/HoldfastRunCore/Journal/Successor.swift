@@ -25,7 +25,8 @@ package struct Successor: Sendable {
         let link: Link = Link(first: earlier.link?.first ?? run, number: (earlier.link?.number ?? 1) + 1)
         var request: RunRequest = earlier
         (request.input, request.kind, request.link) = (order.input, order.kind, link)
-        (request.delay, request.isOfEarlierRelease, request.published) = (nil, false, state.publications.values)
+        (request.delay, request.published) = (nil, state.publications.values)
+        request.format = RunRequest.currentFormat
         (request.steps, request.history, request.originals, request.originalThread) = (nil, nil, [], nil)
         // The input may rest on what the predecessor has read.
         request.reads = ReadSet(state.calls.reads.detached)

@@ -14,7 +14,7 @@ package struct FrameworkTurns: Sendable {
 
     /// Takes each entry of the journal, before any question about it.
     package mutating func apply(_ entry: RunEntry) {
-        if let kind = entry.runKind { hasRoles = kind.revision > 0 }
+        if let kind = entry.runKind { hasRoles = !ReplayRules(kind: kind).lacksRoles }
     }
 
     package func role(of step: ToolCall) -> StepRole? { hasRoles ? step.role : EarlierKind.role(of: step) }

@@ -3,8 +3,8 @@ package import HoldfastAgents
 /// Reads the fields of a message of the bridge, or of a row in an outbox. A field that is null counts as missing.
 package struct Fields: Sendable {
     package let json: JSONValue
-    /// Whether the message is a step of a run that an earlier release has begun.
-    package var isOfEarlierRun: Bool = false
+    /// Those of the run, if the message is one of its steps.
+    package var replayRules = ReplayRules()
     /// The message as a warm process has written it.
     package private(set) var source: JSONSource?
 

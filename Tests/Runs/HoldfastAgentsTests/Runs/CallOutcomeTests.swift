@@ -137,7 +137,7 @@ import Testing
     /// An earlier release recorded a job that was killed after its effect as a failure.
     @Test(arguments: [true, false]) func onlyAProvenFailureStartsNewWork(isOfEarlierRelease: Bool) {
         var (state, request) = (StepState(), RunRequest(agent: "a", input: ""))
-        request.isOfEarlierRelease = isOfEarlierRelease
+        if isOfEarlierRelease { request.format = 0 }
         let place = CallPlace(step: 1, index: 0)
         let events: [RunEvent] = [
             .created(request), .planned([ToolCall(id: "", tool: "pay", arguments: "{}")]), .called(place, attempt: 1),

@@ -123,13 +123,13 @@ class _ValueSteps(_View):
             raise Invalid(f"a reply needs the event from run.next_event first, not {event!r}")
         if event.request is not None:
             fields: dict[str, Any] = {"to": event.request, field: to_json(value, f"the reply to {event.name}")}
-            if self._execution.revision > 1 and not is_json(value):
+            if not self._execution.replay_rules.identifies_by_text and not is_json(value):
                 # As in the arguments of a step, a new field with a default is no change.
                 fields["identity"] = digest([event.request, essence(value, [])])
             await self._record("reply", event.name, event.request if self.checkpoints else None, **fields, **more)
 
     async def _draw(self, kind: str, key: str | None) -> Any:
-        if key or self.checkpoints or self._execution.revision < 2:
+        if key or self.checkpoints or self._execution.replay_rules.identifies_by_text:
             return await self._record(kind, kind, key)
         return await self._record(kind, kind, _BY_NAME, identity=branch_arguments.current.get())
 

@@ -349,7 +349,7 @@ async def _code(run: Run, function: Callable[[Any], Any], blocks: bool) -> str |
     outer_run, outer_call = runs.current.set(run), calls.current.set(None)
     recorder = CheckpointedCode() if run.checkpoints else ReplayedCode(run)
     patches.install(execution.turns.loop)
-    outer_recorder = recording.current.set(recorder if execution.revision > 0 else None)
+    outer_recorder = recording.current.set(None if execution.replay_rules.has_plain_calls else recorder)
     outer_locks = lock_gaps.current.set(lock_gaps.LockBlocks(execution) if not run.checkpoints else None)
     outer_branch = branch_arguments.current.set(None)
     try:

@@ -127,7 +127,7 @@ class Run(_ValueSteps):
     async def _perform(self, steps: list[Step]) -> list[Any]:
         try:
             if calls.current.get() is None:  # Inside a step, nothing is recorded.
-                if self._execution.revision > 0:
+                if not self._execution.replay_rules.ignores_declared_rules:
                     steps = [step._with_hidden_rules() for step in steps]
                 steps = [step._identified(self._execution.identities) for step in steps]
             return await self._execution.perform(steps, self._blocks)
@@ -225,7 +225,8 @@ class Run(_ValueSteps):
         """
         rules = CallRules.declared(locals())
         name = function if isinstance(function, str) else f"{function.__module__}.{function.__qualname__}"
-        if self._execution.revision > 0 and (own := rules_of(function)).given and callable(function):
+        is_declared = not self._execution.replay_rules.ignores_declared_rules
+        if is_declared and (own := rules_of(function)).given and callable(function):
             rules = own.overridden(rules)
             parameters = signature_of(function).parameters.values() if own.is_guarded else ()
             arguments = {one.name: one.default for one in parameters if one.default is not one.empty} | (
@@ -307,7 +308,7 @@ class Run(_ValueSteps):
             raise Invalid("run.child takes a function with @hf.workflow and its arguments, or a name and one input")
         request = order.fields()
         fields = rules.fields() | {"agent": order.name, "arguments": {"input": request["input"]}, "request": request}
-        if self._execution.revision > 1:
+        if not self._execution.replay_rules.identifies_by_text:
             fields["identity"] = order.identity
         undo_step = None if undo is None or undo is _NO_INPUT else _undo_of_child(order.name, undo, args, keywords)
         text = await self._execution.wait(

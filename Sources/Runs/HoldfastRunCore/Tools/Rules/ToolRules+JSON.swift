@@ -11,9 +11,11 @@ extension ToolRules {
     ///     `defaults`. Spans are in seconds. A null counts as missing,
     ///     and other fields are ignored.
     ///   - known: The effect if `fields` names none, as an MCP server has listed it.
-    ///   - hasPlainStars: Whether a star in a name is a character like any other, as before release 0.3.0.
-    package init(_ fields: JSONValue, effect known: ToolEffect? = nil, hasPlainStars: Bool = false) throws(Mistake) {
-        let words: RuleWords = RuleWords(fields: fields, hasPlainStars: hasPlainStars)
+    ///   - replay: Those of the run whose step has these rules.
+    package init(_ fields: JSONValue, effect known: ToolEffect? = nil, replaying replay: ReplayRules = .init())
+        throws(Mistake)
+    {
+        let words: RuleWords = RuleWords(fields: fields, replay: replay)
         self.init(effect: try words.effect(otherwise: known))
         approval = try ApprovalCondition.approval(words["approve"])
         approval.expires = try words.span("approve_within")
@@ -66,7 +68,7 @@ private struct RuleWords {
     typealias Mistake = ToolRules.Mistake
 
     let fields: JSONValue
-    var hasPlainStars: Bool = false
+    var replay = ReplayRules()
 
     subscript(name: String) -> JSONValue? { fields[name] == .null ? .none : fields[name] }
 
@@ -129,7 +131,7 @@ private struct RuleWords {
     }
 
     func names(_ name: String) throws(Mistake) -> [NameTemplate] {
-        try texts(name).map { hasPlainStars ? NameTemplate($0).withPlainStars : NameTemplate($0) }
+        try texts(name).map { replay.hasPlainStars ? NameTemplate($0).withPlainStars : NameTemplate($0) }
     }
 
     func choice<Value>(_ name: String, _ choices: KeyValuePairs<String, Value>) throws(Mistake) -> Value? {

@@ -61,7 +61,7 @@ def read_table(tools: Tools | None) -> dict[str, CallRules]:
 def rules_under(entry: CallRules, function: object) -> CallRules:
     """The rules of a framework's tool, from its entry in the table and from `@hf.tool` on its function."""
     run, declared = hf.current_run(), tool_behind(function)
-    if declared is None or (run is not None and run._execution.revision == 0):
+    if declared is None or (run is not None and run._execution.replay_rules.ignores_declared_rules):
         return entry
     if entry == DELEGATE:
         raise hf.Invalid(f"{declared.name!r} delegates, so it is no step: remove @hf.tool from it")

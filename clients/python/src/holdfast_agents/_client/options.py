@@ -16,7 +16,7 @@ from .requests import Delay, OnBusy, seconds
 if TYPE_CHECKING:
     from ..client import Client
 
-# Grows when a run's code records other steps, or identifies them otherwise. A run keeps the revision of its beginning.
+# Grows when a run's code records other steps, or identifies them otherwise. The old way becomes one of `ReplayRules`.
 REVISION: int = 2
 
 

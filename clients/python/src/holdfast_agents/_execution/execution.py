@@ -37,6 +37,7 @@ from .cleanup import is_cleaning_up
 from .decisions import warn_of_missing_refusals
 from .identity import Identities
 from .origins import Origins, traced
+from .replay_rules import ReplayRules
 from .state import Abandonment, Divergence, Phase, State
 from .step_request import StepRequest, run_hooks
 
@@ -50,8 +51,7 @@ class Execution:
     def __init__(self, owner: Request, event: Message, is_attached: bool, width: int | None = None) -> None:
         self.owner, self.event, self.is_attached = owner, event, is_attached
         self.number: int = event["execution"]
-        self.revision: int = event["revision"]
-        """That of this package when the run began. It is 0 for the releases in which only `run` made steps."""
+        self.replay_rules = ReplayRules(**event["replay_rules"])
         self.state: State = State()
         self.make_input: Callable[..., Any] = lambda input=None: input
         """Turns the arguments of the workflow into the input of a run."""
@@ -59,7 +59,7 @@ class Execution:
         self.is_of_workflow: bool = False
         """Whether the code is declared with `hf.workflow`, and so can name its refusals."""
         self.has_read: bool = False
-        self.identities = Identities(event["run"] if self.revision else None)
+        self.identities = Identities(None if self.replay_rules.identifies_with_run_id else event["run"])
         self.branches = Branches()
         self.activity = Activity()
         self.receptions = receptions.Receptions()

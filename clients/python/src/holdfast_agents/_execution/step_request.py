@@ -161,7 +161,7 @@ class StepRequest:
         if "warning" in event:
             warn(event["warning"])
         arguments = event.get("arguments", asked)
-        is_checked = self._execution.revision > 0 and not step._rules.is_guarded
+        is_checked = not (self._execution.replay_rules.has_plain_calls or step._rules.is_guarded)
         findings = Findings.of(event, step._rules.effect, step._rules.tags, functools.partial(self._check, number))
         findings.is_by_model = "readers" in self._fields
         if (tool := step._rules._tool) is not None:
