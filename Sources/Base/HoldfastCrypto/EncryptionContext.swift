@@ -7,7 +7,7 @@ package struct EncryptionContext: Sendable {
     private init(_ text: String) { self.text = text }
 
     /// The store chooses the runs for these kinds, such as the newest of a chain, so they are tied to no run.
-    private static let routedKinds: Set<String> = ["cancelled", "reopened", "said", "sent"]
+    private static let routedKinds: Set<String> = ["cancelled", "reopened", "requested", "said", "sent"]
 
     package static func entry(_ kind: String, of run: String) -> Self {
         Self(routedKinds.contains(kind) ? "entry \(kind)" : "entry \(kind) \(run)")

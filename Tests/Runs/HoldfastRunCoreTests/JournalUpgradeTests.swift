@@ -34,6 +34,16 @@ import Testing
         #expect(end.notUndone == ["ship", "pay"])
     }
 
+    @Test func aRetryAndARequestGetTheirOwnKinds() throws {
+        let wait: [String: JSONValue] = ["call": "1:0", "attempt": 1, "wait": ["until": 5]]
+        let event: [String: JSONValue] = ["name": "paid", "by": ""]
+        let entries = try [
+            read("deferred", .object(wait)), read("deferred", .object(wait.merging(["unknown": "lost"]) { $1 })),
+            read("sent", .object(event)), read("sent", .object(event.merging(["request": "r"]) { $1 })),
+        ]
+        #expect(entries.map(\.event.kind) == ["deferred", "retrying", "sent", "requested"])
+    }
+
     @Test func aRecordedFactIsNotReadFromTheText() throws {
         let message: JSONValue = "a person refused the step: it may have taken effect"
         let details = try read("ended", ["call": "1:0", "failed": message, "mayHaveTakenEffect": false]).details

@@ -25,6 +25,6 @@ def test_an_exception_is_logged_and_stored_once_and_a_refusal_is_not_logged(clie
         flow.start(id=name, secrets={"pin": "zq-secret-qz"}).result(PATIENCE)
     [line] = [line for line in caplog.messages if name in line]
     assert "flaky" in line and "Traceback" in line and "zq-secret-qz" not in line
-    retries = [str(entry["data"]) for entry in client.journal(name) if entry["kind"] == "deferred"]
+    retries = [str(entry["data"]) for entry in client.journal(name) if entry["kind"] == "retrying"]
     assert ["Traceback" in entry for entry in retries] == [True, False, False, False]
     assert "attempt 4" in retries[-1]

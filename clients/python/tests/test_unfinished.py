@@ -253,7 +253,7 @@ def test_a_cancelled_read_is_no_unknown_outcome(client, name):
 
     with worker(flow := hf.Workflow(read, name=name)):
         handle = flow.start(id=name)
-        eventually(lambda: any(entry["kind"] == "deferred" for entry in client.journal(name)))
+        eventually(lambda: any(entry["kind"] == "retrying" for entry in client.journal(name)))
         handle.cancel()
         assert handle.wait(PATIENCE).unfinished == []
 

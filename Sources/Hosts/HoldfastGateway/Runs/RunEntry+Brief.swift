@@ -7,6 +7,7 @@ extension RunEntry {
         "created": ["agent", "input", "thread"], "answered": ["text", "finish"], "called": ["call", "attempt"],
         "deferred": ["call"], "ended": ["call"], "asked": ["call", "tool", "arguments", "expires"],
         "decided": ["call", "verdict"], "said": ["text"], "finished": ["status", "text"], "sent": ["name"],
+        "retrying": ["call"], "requested": ["name"],
     ]
 
     /// The entry without the agent's definition, paths and names of servers, and what tools have answered.

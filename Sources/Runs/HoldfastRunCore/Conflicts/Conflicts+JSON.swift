@@ -22,8 +22,6 @@ extension NameRead {
         var repeated: [String: JSONValue] = ["tool": .string(repetition.tool)]
         repeated["arguments"] = repetition.arguments
         if repetition.hasFurtherArguments { repeated["further"] = true }
-        // Earlier releases know only the reads that are always repeated, and look for the digest there.
-        if isRechecked { repeated["digest"] = members.removeValue(forKey: "digest") ?? "" }
         members[isRechecked ? "recheck" : "repeat"] = .object(repeated)
         return .object(members)
     }
@@ -59,14 +57,10 @@ extension NameRead {
     }
 }
 
-/// The reads of one name. An earlier release sees one read, which is current only while all of them are.
+/// The reads of one name.
 extension [NameRead] {
     package var json: JSONValue {
-        guard count > 1 else { return first?.json ?? .null }
-        var whole: NameRead = dropFirst().reduce(self[0]) { $0.merged(with: $1) }
-        whole.time = compactMap(\.time).max()
-        whole.answer = self[count - 1].answer
-        return .object((whole.json.object ?? [:]).merging(["sources": .array(map(\.json))]) { $1 })
+        count > 1 ? ["sources": .array(map(\.json))] : first?.json ?? .null
     }
 
     package init(reads json: JSONValue) { self = (json["sources"]?.array ?? [json]).map(NameRead.init) }

@@ -14,8 +14,8 @@ extension RunEvent {
         case .withdrawn: "withdrawn"
         case .marked: "marked"
         case .called: "called"
-        // Workers of earlier releases read a retry as the postponement that it is.
-        case .deferred, .retrying: "deferred"
+        case .deferred: "deferred"
+        case .retrying: "retrying"
         case .lookUp: "lookup"
         case .observed: "observed"
         case .blocked: "blocked"
@@ -27,8 +27,8 @@ extension RunEvent {
         case .asked: "asked"
         case .decided: "decided"
         case .said: "said"
-        // A worker of an earlier release takes a request for an event.
-        case .sent, .requested: "sent"
+        case .sent: "sent"
+        case .requested: "requested"
         case .cancelled: "cancelled"
         case .waiting: "waiting"
         case .parked: "parked"
@@ -126,7 +126,7 @@ extension RunEvent {
             let due: WallTime? = json["due"]?.integer.map { WallTime(microseconds: $0) }
             self = .marked(due.map { .timerSet(name, due: $0) } ?? .timerFired(name))
         case "called": self = .called(try reader.place(), attempt: try reader.int("attempt"))
-        case "deferred" where json["unknown"] != nil:
+        case "retrying":
             let time: WallTime = WallTime(microseconds: Int64(try reader.at(try reader.value("wait")).int("until")))
             self = .retrying(
                 try reader.place(), at: time, because: try reader.string("unknown"), attempt: try reader.int("attempt"))
@@ -146,12 +146,11 @@ extension RunEvent {
         case "decided": self = .decided(try reader.place(), try RunDecision(reader))
         case "said": self = .said(try reader.string("text"), by: try reader.string("by"))
         case "sent":
-            let (name, data, by): (String, JSONValue, String) = (
-                try reader.string("name"), json["data"] ?? .null, try reader.string("by")
-            )
-            self =
-                json["request"]?.string.map { .requested(name: name, data: data, id: $0, by: by) }
-                ?? .sent(name: name, data: data, by: by)
+            self = .sent(name: try reader.string("name"), data: json["data"] ?? .null, by: try reader.string("by"))
+        case "requested":
+            self = .requested(
+                name: try reader.string("name"), data: json["data"] ?? .null, id: try reader.string("request"),
+                by: try reader.string("by"))
         case "cancelled": self = .cancelled(reason: try reader.string("reason"), by: try reader.string("by"))
         case "parked":
             let places = json.texts("repeating").compactMap { CallPlace($0) }

@@ -27,6 +27,7 @@ public struct RunEntry: Sendable, Hashable {
 
     /// Reads an entry that any release has stored.
     package init(number: Int, at: WallTime, kind: String, json: JSONValue) throws(RunError) {
+        let kind = JournalUpgrade.kind(of: json, storedAs: kind)
         let json: JSONValue = JournalUpgrade.apply(to: json, kind: kind)
         self.init(number: number, at: at, event: try RunEvent(kind: kind, json: json), stored: json)
     }

@@ -11,7 +11,7 @@ package struct CallbackAnswer: Sendable, Hashable {
         self.value = value
     }
 
-    /// The journal has it as a patch that no code asks for, which the workers of earlier releases can read.
+    /// The journal has it as a patch that no code asks for.
     package var mark: RunMark { .patched(Self.prefix + JSONValue.array([.string(key), value]).text) }
 
     init?(patch: String) {

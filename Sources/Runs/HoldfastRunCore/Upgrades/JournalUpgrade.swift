@@ -6,6 +6,15 @@ import HoldfastValues
 /// Releases up to 963d7aab recorded some facts only in sentences. Nothing else may match a message, and these texts
 /// must never change.
 enum JournalUpgrade {
+    /// Up to 0.8.0, two kinds of entries were stored under the names of others.
+    static func kind(of json: JSONValue, storedAs kind: String) -> String {
+        switch kind {
+        case "deferred" where json["unknown"] != nil: "retrying"
+        case "sent" where json["request"] != nil: "requested"
+        default: kind
+        }
+    }
+
     static func apply(to json: JSONValue, kind: String) -> JSONValue {
         guard var members = json.object else { return json }
         switch kind {

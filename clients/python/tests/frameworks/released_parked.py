@@ -289,7 +289,7 @@ def park_group(flow):
 
 
 def is_in_outage(run):
-    return any(entry["kind"] == "deferred" for entry in hf.default_client().journal(run)) and status(run) == "waiting"
+    return any(entry["kind"] == "retrying" for entry in hf.default_client().journal(run)) and status(run) == "waiting"
 
 
 class Outage:

@@ -266,7 +266,7 @@ def long_outage(day, site):
 
     def attempts():
         journals = [client.journal(one.run) if client.info(one.run) else [] for one in buyers]
-        return [sum(entry["kind"] == "deferred" for entry in journal) for journal in journals]
+        return [sum(entry["kind"] == "retrying" for entry in journal) for journal in journals]
 
     day.wait_until(lambda: min(attempts()) >= 2)
     time.sleep(3)
