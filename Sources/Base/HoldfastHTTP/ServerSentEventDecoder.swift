@@ -1,9 +1,9 @@
 /// Decodes server-sent events from the pieces of a body. An event may be split at any byte.
-public struct ServerSentEventDecoder: Sendable {
+package struct ServerSentEventDecoder: Sendable {
     /// An event is longer than the decoder's limit.
-    public struct TooLong: Error, Sendable, Hashable, CustomStringConvertible {
-        public let limit: Int
-        public var description: String { "a server-sent event is longer than \(limit) bytes" }
+    package struct TooLong: Error, Sendable, Hashable, CustomStringConvertible {
+        package let limit: Int
+        package var description: String { "a server-sent event is longer than \(limit) bytes" }
     }
 
     /// Whether `error: TEXT` is read as an event named `error`. Older versions of llama.cpp send that field.
@@ -22,14 +22,14 @@ public struct ServerSentEventDecoder: Sendable {
     private var id: String?
 
     /// - Parameter limit: The maximum size of one event in bytes.
-    public init(limit: Int = 1 << 20) { self.limit = limit }
+    package init(limit: Int = 1 << 20) { self.limit = limit }
 
     /// Whether an event has begun and has not been ended by an empty line. The standard discards such an event at the
     /// end of the stream.
-    public var isInsideEvent: Bool { !line.isEmpty || !data.isEmpty || !event.isEmpty }
+    package var isInsideEvent: Bool { !line.isEmpty || !data.isEmpty || !event.isEmpty }
 
     /// Returns the events that these bytes complete.
-    public mutating func feed(_ bytes: some Sequence<UInt8>) throws(TooLong) -> [ServerSentEvent] {
+    package mutating func feed(_ bytes: some Sequence<UInt8>) throws(TooLong) -> [ServerSentEvent] {
         var events: [ServerSentEvent] = []
         for byte in bytes {
             let isSecondHalfOfCRLF = endedWithCarriageReturn && byte == UInt8(ascii: "\n")

@@ -15,7 +15,7 @@ extension Logger.Level {
 
 extension HoldfastCommand {
     /// Runs the command line of this process and ends it with the exit status that `holdfast --help` describes.
-    public static func runAndExit() async -> Never {
+    package static func runAndExit() async -> Never {
         // A reader that goes away (`| head`) must not end a command in the middle of its work.
         signal(SIGPIPE, SIG_IGN)
         // The usual 1024 are too few for a gateway's clients.

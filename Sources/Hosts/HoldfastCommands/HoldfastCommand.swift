@@ -1,8 +1,8 @@
-public import ArgumentParser
+package import ArgumentParser
 
 /// The command `holdfast`. Each of its subcommands has its own file in this module.
-public struct HoldfastCommand: AsyncParsableCommand {
-    public static let configuration = CommandConfiguration(
+package struct HoldfastCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "holdfast",
         abstract: "Durable agents, workflows and jobs, and locks with fencing tokens, on Redis.",
         discussion: """
@@ -73,5 +73,5 @@ public struct HoldfastCommand: AsyncParsableCommand {
                 subcommands: [DemoCommand.self, VerifyCommand.self, ChaosCommand.self, BenchCommand.self]),
         ])
 
-    public init() {}
+    package init() {}
 }

@@ -1,5 +1,5 @@
 /// The point of a task's call at which chaos tests can stop or kill the process.
-public enum CeleryPoint {
+package enum CeleryPoint {
     /// The broker has the task, and nothing here knows it yet.
-    public static let sent = "celery.sent"
+    package static let sent = "celery.sent"
 }

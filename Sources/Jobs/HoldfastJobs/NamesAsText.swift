@@ -41,32 +41,32 @@ extension JobOption {
 
 /// The commands on one queue.
 extension JobAdministration {
-    public func pause(_ queue: some StringProtocol, for span: Duration? = nil) async throws(JobsError) {
+    package func pause(_ queue: some StringProtocol, for span: Duration? = nil) async throws(JobsError) {
         try await pause(try QueueName(queue), for: span)
     }
 
     @discardableResult
-    public func resume(_ queue: some StringProtocol) async throws(JobsError) -> Bool {
+    package func resume(_ queue: some StringProtocol) async throws(JobsError) -> Bool {
         try await resume(try QueueName(queue))
     }
 
     @discardableResult
-    public func empty(_ queue: some StringProtocol) async throws(JobsError) -> Int {
+    package func empty(_ queue: some StringProtocol) async throws(JobsError) -> Int {
         try await empty(try QueueName(queue))
     }
 
     @discardableResult
-    public func requeueFailed(_ queue: some StringProtocol) async throws(JobsError) -> RequeueTally {
+    package func requeueFailed(_ queue: some StringProtocol) async throws(JobsError) -> RequeueTally {
         try await requeueFailed(try QueueName(queue))
     }
 
-    public func jobs(
+    package func jobs(
         in queue: some StringProtocol, _ state: JobStatus, olderThan age: Duration = .zero, limit: Int = 100
     ) async throws(JobsError) -> [ListedJob] {
         try await jobs(in: try QueueName(queue), state, olderThan: age, limit: limit)
     }
 
-    public func failed(
+    package func failed(
         _ queue: some StringProtocol, limit: Int = 100, offset: Int = 0
     ) async throws(JobsError) -> [FailedJob] {
         try await failed(try QueueName(queue), limit: limit, offset: offset)

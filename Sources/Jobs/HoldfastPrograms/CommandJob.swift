@@ -1,11 +1,11 @@
-public import HoldfastJobs
+package import HoldfastJobs
 import HoldfastProcess
 
 /// The built-in job that runs a command. Its arguments are the command's name and arguments.
-public struct CommandJob: Sendable {
-    public static let function = "holdfast.command"
+package struct CommandJob: Sendable {
+    package static let function = "holdfast.command"
     /// The maximum size of the result in bytes: the last part of the command's output.
-    public static let outputBytes = 64 << 10
+    package static let outputBytes = 64 << 10
 
     /// What a command that succeeded leaves behind.
     struct Report: Encodable, Sendable {
@@ -21,7 +21,7 @@ public struct CommandJob: Sendable {
     /// Refuses the jobs of ``function`` with a message that says what to do, for workers that may not run commands.
     ///
     /// - Precondition: ``function`` has no handler yet.
-    public static func registerRefusal(in handlers: inout HandlerRegistry) {
+    package static func registerRefusal(in handlers: inout HandlerRegistry) {
         handlers.register(function) { (_: [String], _: JobContext) in
             throw UnsuitedWorker(
                 "this worker runs no commands: start it with --allow-commands. Then whoever can write to the queue can "

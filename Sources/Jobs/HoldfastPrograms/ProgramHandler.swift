@@ -1,6 +1,6 @@
 import Foundation
 import HoldfastJSON
-public import HoldfastJobs
+package import HoldfastJobs
 import HoldfastProcess
 import HoldfastRuntime
 
@@ -17,18 +17,18 @@ import HoldfastRuntime
 /// The program runs in its own process group, without a terminal. The group gets SIGTERM, and SIGKILL after
 /// ``killAfter``, if the time limit is over, the job is stopped, the lease is lost or the worker gives up. When the
 /// program ends, remaining processes of the group are killed. The group is also killed when the worker dies.
-public struct ProgramHandler: Sendable {
+package struct ProgramHandler: Sendable {
     /// The program and its fixed arguments. The command line is split into words as by a shell; see ``init(_:)``.
-    public let words: [String]
-    public var directory: String?
+    package let words: [String]
+    package var directory: String?
     /// How long the program may take to end after SIGTERM.
-    public var killAfter: Duration = .seconds(5)
+    package var killAfter: Duration = .seconds(5)
 
     /// - Parameter commandLine: Words separated by white space. Quotes and backslashes work as in a shell. Variables,
     ///   pipes and wildcards are not supported.
     /// - Throws: `JobsError` with `invalid` for an empty line or an open quote; `ProcessError` when the program does
     ///   not exist.
-    public init(_ commandLine: String) throws {
+    package init(_ commandLine: String) throws {
         words = try CommandWords.split(commandLine)
         guard let program = words.first else { throw JobsError(.invalid, "the name of the program is missing") }
         _ = try Executable.find(program)
@@ -85,13 +85,13 @@ public struct ProgramHandler: Sendable {
 }
 
 /// Runs the programs of one worker.
-public final class ProgramHandlers: Sendable {
+package final class ProgramHandlers: Sendable {
     private let guardian = GroupGuard()
 
-    public init() {}
+    package init() {}
 
     /// - Precondition: `function` has no handler yet.
-    public func register(_ program: ProgramHandler, for function: String, in handlers: inout HandlerRegistry) {
+    package func register(_ program: ProgramHandler, for function: String, in handlers: inout HandlerRegistry) {
         handlers.registerForeign(function) { [guardian] payload, context in
             try await program.run(payload, context, guardian)
         }
@@ -101,7 +101,7 @@ public final class ProgramHandlers: Sendable {
     /// do.
     ///
     /// - Precondition: ``CommandJob/function`` has no handler yet.
-    public func registerCommands(in handlers: inout HandlerRegistry, killAfter: Duration = .seconds(5)) {
+    package func registerCommands(in handlers: inout HandlerRegistry, killAfter: Duration = .seconds(5)) {
         handlers.register(CommandJob.function) { [guardian] (words: [String], context: JobContext) in
             try await CommandJob(words: words, killAfter: killAfter).run(context, guardian)
         }

@@ -2,13 +2,13 @@ import HoldfastJobs
 import HoldfastProcess
 
 /// The exit statuses of a program that have a special meaning for its job.
-public enum ProgramStatus {
+package enum ProgramStatus {
     /// `EX_DATAERR` of sysexits.h: the job can never succeed, so it is not retried.
-    public static let never: Int32 = 65
+    package static let never: Int32 = 65
     /// `EX_TEMPFAIL`: run the job again after ``pause``, without using up a retry.
-    public static let later: Int32 = 75
+    package static let later: Int32 = 75
     /// The delay caused by ``later``.
-    public static let pause: Duration = .seconds(30)
+    package static let pause: Duration = .seconds(30)
 
     /// - Throws: The failure that an end other than exit status 0 means, with the end of what the program wrote to
     ///   standard error.
@@ -36,6 +36,6 @@ public enum ProgramStatus {
 }
 
 /// The failure of a program. The job is tried again if it has retries left.
-public struct ProgramFailure: Error, Sendable, Hashable, CustomStringConvertible {
-    public let description: String
+package struct ProgramFailure: Error, Sendable, Hashable, CustomStringConvertible {
+    package let description: String
 }

@@ -1,7 +1,7 @@
 public import ArgumentParser
 import HoldfastConnection
 public import HoldfastLocks
-public import HoldfastMeasurement
+package import HoldfastMeasurement
 
 struct BenchLocks: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

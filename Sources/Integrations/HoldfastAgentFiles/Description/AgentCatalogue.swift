@@ -1,4 +1,4 @@
-public import HoldfastAgents
+package import HoldfastAgents
 import Synchronization
 
 /// The agent files that a process serves, and with them what it does for runs.
@@ -6,7 +6,7 @@ import Synchronization
 /// A run carries its agent's description, and whoever can write to the store could write one. So a run may only do what
 /// a file that is here does too: run its programs, and send its variables to its servers. Everything else of the
 /// description (texts, limits, effects, locks) is taken as the run began with it.
-public final class AgentCatalogue: Sendable {
+package final class AgentCatalogue: Sendable {
     /// A file or a folder.
     private let path: String
     private let known: Mutex<Known>
@@ -33,29 +33,29 @@ public final class AgentCatalogue: Sendable {
     ///   - path: An agent file, or a folder of them.
     ///   - trusted: An agent that the user has described in another way, such as a file with another model.
     /// - Throws: `AgentFolderError` if a file is wrong, or there is none.
-    public init(path: String, trusting trusted: AgentDescription? = nil) throws(AgentFolderError) {
+    package init(path: String, trusting trusted: AgentDescription? = nil) throws(AgentFolderError) {
         self.path = path
         self.trusted = trusted
         known = Mutex(Known(try AgentFile.all(in: path), trusted))
     }
 
     /// The functions of jobs that these agents start only after an approval.
-    public var guardedFunctions: Set<String> { known.withLock { Set($0.agents.values.flatMap(\.guardedFunctions)) } }
+    package var guardedFunctions: Set<String> { known.withLock { Set($0.agents.values.flatMap(\.guardedFunctions)) } }
 
     package var names: Set<String> { known.withLock { Set($0.agents.keys) } }
 
     var agents: [AgentDescription] { known.withLock { Array($0.agents.values) } }
 
     /// A run that asks for more than the files here do.
-    public struct Refusal: Error, Sendable, Hashable, CustomStringConvertible {
-        public let description: String
+    package struct Refusal: Error, Sendable, Hashable, CustomStringConvertible {
+        package let description: String
     }
 
     /// What to execute for a run: the description that it began with, or the file of that name if it has none.
     ///
     /// - Returns: nil if there is no such agent here.
     /// - Throws: ``Refusal``; `DecodingError` for a description that this version cannot read.
-    public func description(for request: RunRequest) throws -> AgentDescription? {
+    package func description(for request: RunRequest) throws -> AgentDescription? {
         // A run that waits comes here at each step, and decoding takes much longer than comparing.
         if let same = known.withLock({ $0.settings[request.agent] == request.settings ? $0.agents[request.agent] : nil }
         ) {

@@ -1,7 +1,7 @@
 extension AgentDescription {
     /// Advice about tools that seem to read and write the same thing without saying so. Two runs of such an agent can
     /// lose each other's updates. A file is correct in spite of it.
-    public var undeclaredSharing: [String] {
+    package var undeclaredSharing: [String] {
         let single: [ToolDescription] = (tools ?? []).filter { $0.name != nil && $0.agent == nil }
         let readers: [ToolDescription] = single.filter { $0.effect == "pure" }
         return single.filter { $0.effect != "pure" }.compactMap { writer in

@@ -1,10 +1,10 @@
-public import HoldfastAgents
+package import HoldfastAgents
 
 /// An agent as its file describes it, complete: a run carries it, so that any worker can go on with exactly what the
 /// run began with. Secrets do not travel, only the names of the variables that hold them.
-public struct AgentDescription: Codable, Sendable, Hashable {
-    public var name: String
-    public var description: String?
+package struct AgentDescription: Codable, Sendable, Hashable {
+    package var name: String
+    package var description: String?
     var model: ModelDescription
     var fallback: [ModelDescription]?
     var instructions: String?
@@ -23,48 +23,48 @@ public struct AgentDescription: Codable, Sendable, Hashable {
     /// The folder of the file, where its programs run.
     var directory: String
     /// The name of the file in its folder.
-    public var file: String
+    package var file: String
 
     /// What a run's settings hold for an agent of a file.
     private static let member = "agent_file"
 
     /// For `RunRequest.settings`.
-    public func settings() throws -> JSONValue { [Self.member: try JSONValue(encoding: self)] }
+    package func settings() throws -> JSONValue { [Self.member: try JSONValue(encoding: self)] }
 
     /// - Parameter settings: Of a run.
     /// - Returns: nil if the run was not started with an agent file.
     /// - Throws: `DecodingError` for a description that this version cannot read.
-    public init?(settings: JSONValue) throws {
+    package init?(settings: JSONValue) throws {
         guard let json = settings[Self.member] else { return nil }
         self = try json.decoded()
     }
 
     /// The file itself.
-    public var path: String { directory.hasSuffix("/") ? directory + file : "\(directory)/\(file)" }
+    package var path: String { directory.hasSuffix("/") ? directory + file : "\(directory)/\(file)" }
 
     /// The names under which the model knows its tools.
-    public var toolNames: [String] { (tools ?? []).flatMap(\.names) }
+    package var toolNames: [String] { (tools ?? []).flatMap(\.names) }
 
     /// Whether it has tools that start runs of other agents, which workers execute.
-    public var asksOthers: Bool { (tools ?? []).contains { $0.agent != nil } }
+    package var asksOthers: Bool { (tools ?? []).contains { $0.agent != nil } }
 
     /// The names that its runs must have in their context.
-    public var contextNames: RunContext.Names { RunContext.Names(values: context ?? [], secrets: secrets ?? []) }
+    package var contextNames: RunContext.Names { RunContext.Names(values: context ?? [], secrets: secrets ?? []) }
 
     /// The model, and those to fall back on.
     var models: [ModelDescription] { [model] + (fallback ?? []) }
 
     /// Replaces the model, and those to fall back on, by a scripted one.
-    public mutating func useScript(_ json: String) { (model, fallback) = (ModelDescription(script: json), nil) }
+    package mutating func useScript(_ json: String) { (model, fallback) = (ModelDescription(script: json), nil) }
 
     /// Replaces the model.
     package mutating func useModel(_ address: ModelAddress) { model = ModelDescription(address) }
 
     /// Replaces the time that the model may be silent.
-    public mutating func useModelTimeout(_ timeout: Duration) { model.timeout = Span(timeout) }
+    package mutating func useModelTimeout(_ timeout: Duration) { model.timeout = Span(timeout) }
 
     /// What a new run does while its conversation has an active one.
-    public var threadPolicy: AgentRuns.ThreadPolicy {
+    package var threadPolicy: AgentRuns.ThreadPolicy {
         conversation?.onConflict.flatMap(AgentRuns.ThreadPolicy.init(rawValue:)) ?? .reject
     }
 }

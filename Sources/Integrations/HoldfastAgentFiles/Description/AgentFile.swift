@@ -1,34 +1,34 @@
-public import HoldfastAgents
+package import HoldfastAgents
 import Foundation
 
 /// An agent file that was found in order.
-public struct AgentFile: Sendable {
+package struct AgentFile: Sendable {
     /// As the caller named it.
-    public let path: String
-    public let description: AgentDescription
+    package let path: String
+    package let description: AgentDescription
 
     /// Reads a file with all that belongs to it: scripts of models, and the files of agents that it may ask.
     ///
     /// - Throws: `AgentFileError` with everything that is wrong.
-    public init(path: String) throws(AgentFileError) {
+    package init(path: String) throws(AgentFileError) {
         self.path = path
         description = try FileReview.read(path, parents: [])
     }
 
     /// The schema of agent files for editors, as JSON.
-    public static var schema: JSONValue { AgentFormat.schema }
+    package static var schema: JSONValue { AgentFormat.schema }
 
     static let suffixes = [".yml", ".yaml"]
 
     /// Whether a word on a command line means a file or a folder, not a name.
-    public static func isPath(_ word: String) -> Bool {
+    package static func isPath(_ word: String) -> Bool {
         word.contains("/") || suffixes.contains { word.hasSuffix($0) }
     }
 
     /// Reads the agent files of a folder, or one file.
     ///
     /// - Throws: `AgentFolderError` with everything that is wrong in any of them.
-    public static func all(in path: String) throws(AgentFolderError) -> [AgentFile] {
+    package static func all(in path: String) throws(AgentFolderError) -> [AgentFile] {
         var isDirectory: ObjCBool = false
         var paths = [path]
         if FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory), isDirectory.boolValue {
@@ -59,9 +59,9 @@ public struct AgentFile: Sendable {
 }
 
 /// Everything that is wrong in the agent files of a folder.
-public struct AgentFolderError: Error, Sendable, Hashable, CustomStringConvertible {
+package struct AgentFolderError: Error, Sendable, Hashable, CustomStringConvertible {
     /// One line a problem, with the file and its line.
-    public var lines: [String]
+    package var lines: [String]
 
-    public var description: String { lines.joined(separator: "\n") }
+    package var description: String { lines.joined(separator: "\n") }
 }

@@ -67,7 +67,7 @@ extension AgentDescription {
     }
 
     /// The variables that must be set where the agent is executed.
-    public var variables: [String] {
+    package var variables: [String] {
         let ofTools: [String] = (tools ?? []).flatMap(\.withLookUps).flatMap(\.variableNames)
         return Set(models.compactMap(\.keyVariable) + ofTools).sorted()
     }

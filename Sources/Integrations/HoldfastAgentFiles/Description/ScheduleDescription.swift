@@ -1,4 +1,4 @@
-public import HoldfastAgents
+package import HoldfastAgents
 import HoldfastJobs
 
 /// When an agent starts by itself.
@@ -14,7 +14,7 @@ struct ScheduleDescription: Codable, Sendable, Hashable {
 
 extension AgentCatalogue {
     /// Makes the schedules in the store agree with those of these files.
-    public func publishSchedules(to runs: AgentRuns) async throws {
+    package func publishSchedules(to runs: AgentRuns) async throws {
         for agent in agents {
             let name: String = "agent-file-\(agent.name)"
             guard let schedule = agent.schedule else {

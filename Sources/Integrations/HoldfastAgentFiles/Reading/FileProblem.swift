@@ -1,24 +1,24 @@
 /// Something that is wrong in a file, and how to put it right.
-public struct FileProblem: Sendable, Hashable, Comparable {
+package struct FileProblem: Sendable, Hashable, Comparable {
     /// From 1.
-    public var line: Int
+    package var line: Int
     /// Where in the file's structure, such as `tools[0].effect`; empty for the file as a whole.
-    public var place: String
-    public var message: String
+    package var place: String
+    package var message: String
 
-    public var text: String { place.isEmpty ? message : "\(place): \(message)" }
+    package var text: String { place.isEmpty ? message : "\(place): \(message)" }
 
-    public static func < (left: FileProblem, right: FileProblem) -> Bool {
+    package static func < (left: FileProblem, right: FileProblem) -> Bool {
         (left.line, left.place) < (right.line, right.place)
     }
 }
 
 /// Everything that is wrong in an agent file.
-public struct AgentFileError: Error, Sendable, Hashable, CustomStringConvertible {
+package struct AgentFileError: Error, Sendable, Hashable, CustomStringConvertible {
     /// The file as the caller named it.
-    public var path: String
+    package var path: String
     /// In the order of the lines, at least one.
-    public var problems: [FileProblem]
+    package var problems: [FileProblem]
 
     init(_ path: String, _ problems: [FileProblem]) {
         self.path = path
@@ -26,7 +26,7 @@ public struct AgentFileError: Error, Sendable, Hashable, CustomStringConvertible
     }
 
     /// One line a problem, in the form that editors and terminals turn into links.
-    public var lines: [String] { problems.map { "\(path):\($0.line): \($0.text)" } }
+    package var lines: [String] { problems.map { "\(path):\($0.line): \($0.text)" } }
 
-    public var description: String { lines.joined(separator: "\n") }
+    package var description: String { lines.joined(separator: "\n") }
 }

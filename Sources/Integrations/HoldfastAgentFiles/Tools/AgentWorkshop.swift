@@ -1,16 +1,16 @@
-public import HoldfastAgents
+package import HoldfastAgents
 import HoldfastBridge
-public import HoldfastHTTP
-public import HoldfastLocks
-public import HoldfastJobs
+package import HoldfastHTTP
+package import HoldfastLocks
+package import HoldfastJobs
 import HoldfastPrograms
-public import HoldfastProcess
-public import HoldfastRedis
+import HoldfastProcess
+package import HoldfastRedis
 import HoldfastResources
-public import HoldfastRuntime
+package import HoldfastRuntime
 
 /// Makes agents of their descriptions, with what their tools work on.
-public struct AgentWorkshop: Sendable {
+package struct AgentWorkshop: Sendable {
     let store: RedisClient
     let keys: RQKeys
     let locks: LockCluster
@@ -37,7 +37,7 @@ public struct AgentWorkshop: Sendable {
     ///   - store: With the scripts of `AgentRuns`.
     ///   - keys: Those of the runs and jobs in the store.
     ///   - who: Goes into the journals of ledgers.
-    public init(
+    package init(
         store: RedisClient, keys: RQKeys = .standard, locks: LockCluster, http: HTTPClient, who: String,
         runtime: any Runtime = LiveRuntime(),
         variable: @escaping @Sendable (String) -> String? = { Environment.variable($0) }
@@ -53,7 +53,7 @@ public struct AgentWorkshop: Sendable {
 
     /// Makes the agent for one run, whose context is filled into its tools.
     /// - Throws: `RunError` if the context lacks a value that the file declares, and what ``agent(_:)`` throws.
-    public func agent(_ description: AgentDescription, context: RunContext) async throws -> Agent {
+    package func agent(_ description: AgentDescription, context: RunContext) async throws -> Agent {
         var workshop: AgentWorkshop = self
         workshop.context = context
         return try await workshop.agent(description)
@@ -62,7 +62,7 @@ public struct AgentWorkshop: Sendable {
     /// Makes an agent that needs no context.
     /// - Throws: `MissingVariables` if this process lacks what the agent needs; `ScriptError`; `ToolSet.Mistake`;
     ///   `MCPError` if a server does not start.
-    public func agent(_ description: AgentDescription) async throws -> Agent {
+    package func agent(_ description: AgentDescription) async throws -> Agent {
         if let missing = description.missing(variable) { throw missing }
         try description.contextNames.check(context)
         var tools: [any Tool] = []
@@ -244,17 +244,17 @@ extension AnyTool {
 extension AgentDescription {
     /// The variables that the agent needs and this process lacks. Nil if it has them all.
     /// - Parameter variable: Reads a variable of this process.
-    public func missing(_ variable: (String) -> String? = { Environment.variable($0) }) -> MissingVariables? {
+    package func missing(_ variable: (String) -> String? = { Environment.variable($0) }) -> MissingVariables? {
         let names = variables.filter { (variable($0) ?? "").isEmpty }
         return names.isEmpty ? nil : MissingVariables(names: names)
     }
 }
 
 /// What an agent needs and this process does not have.
-public struct MissingVariables: Error, Sendable, Hashable, CustomStringConvertible {
-    public var names: [String]
+package struct MissingVariables: Error, Sendable, Hashable, CustomStringConvertible {
+    package var names: [String]
 
-    public var description: String {
+    package var description: String {
         names.count == 1
             ? "the agent needs the variable \(names[0]), which is not set here"
             : "the agent needs the variables \(names.joined(separator: ", ")), which are not set here"

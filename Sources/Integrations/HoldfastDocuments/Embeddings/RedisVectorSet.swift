@@ -1,20 +1,20 @@
 import GRDB
-public import HoldfastRedis
+package import HoldfastRedis
 
 /// The vectors of a collection in a vector set of Redis 8, which searches millions of them.
 ///
 /// The set holds no texts. If it is lost, make it again with ``DocumentCollection/restoreVectors()``.
-public struct RedisVectorSet: VectorIndex {
+package struct RedisVectorSet: VectorIndex {
     private let client: RedisClient
     private let key: String
 
     /// - Parameter key: The key of the vector set. No other collection may use it.
-    public init(_ client: RedisClient, key: String) {
+    package init(_ client: RedisClient, key: String) {
         self.client = client
         self.key = key
     }
 
-    public func add(_ parts: [(part: Int64, vector: [Float])]) async throws(DocumentError) {
+    package func add(_ parts: [(part: Int64, vector: [Float])]) async throws(DocumentError) {
         try await send(
             parts.map { part, vector in
                 let bytes = vector.withUnsafeBytes { Array($0) }
@@ -23,11 +23,11 @@ public struct RedisVectorSet: VectorIndex {
             })
     }
 
-    public func remove(_ parts: [Int64]) async throws(DocumentError) {
+    package func remove(_ parts: [Int64]) async throws(DocumentError) {
         try await send(parts.map { RedisCommand("VREM", RedisArgument(key), RedisArgument("\($0)")).idempotent })
     }
 
-    public func nearest(to vector: [Float], count: Int) async throws(DocumentError) -> [Int64] {
+    package func nearest(to vector: [Float], count: Int) async throws(DocumentError) -> [Int64] {
         let bytes = vector.withUnsafeBytes { Array($0) }
         // The more candidates the search keeps, the fewer neighbours it misses.
         let command = RedisCommand(

@@ -16,7 +16,7 @@ extension MCPServer {
     ///   - read: Returns the next bytes.
     ///   - write: Writes all of these bytes. It is called by one task at a time.
     /// - Throws: What `read` throws, and an error for a message that is too long.
-    public func serve(
+    package func serve(
         read: () async throws -> [UInt8]?, write: @escaping @Sendable ([UInt8]) async throws -> Void
     ) async throws {
         let host = Host(self, write)

@@ -1,5 +1,5 @@
-public import HoldfastAgents
-public import HoldfastRuntime
+package import HoldfastAgents
+package import HoldfastRuntime
 import Synchronization
 
 /// Offers tools to any host of the Model Context Protocol: the stateless 2026-07-28, and the older ones down to
@@ -7,7 +7,7 @@ import Synchronization
 ///
 /// It does not know how messages travel. ``serve(read:write:)`` is for standard input and output; over HTTP each
 /// request goes to ``answer(_:)``.
-public final class MCPServer: Sendable {
+package final class MCPServer: Sendable {
     private let rules: ServerRules
     private let tools: ToolSet
     let runtime: any Runtime
@@ -17,7 +17,7 @@ public final class MCPServer: Sendable {
 
     /// - Parameter instructions: Tells the model how the tools belong together.
     /// - Throws: `ToolSet.Mistake` if two tools have the same name, or if one has a bad name or bad parameters.
-    public init(
+    package init(
         name: String, version: String, instructions: String, tools: [AnyTool], runtime: any Runtime = LiveRuntime()
     ) throws(ToolSet.Mistake) {
         self.tools = try ToolSet(tools)
@@ -28,7 +28,7 @@ public final class MCPServer: Sendable {
 
     /// Answers one message. Cancelling the task cancels the call.
     /// - Returns: nil if the message needs no answer.
-    public func answer(_ message: JSONValue) async -> JSONValue? {
+    package func answer(_ message: JSONValue) async -> JSONValue? {
         do throws(RPCError) {
             return await answer(try RPCMessage(message))?.json
         } catch {

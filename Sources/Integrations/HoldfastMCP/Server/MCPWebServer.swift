@@ -1,8 +1,8 @@
-public import HoldfastAgents
-public import HoldfastJobs
-public import HoldfastLocks
-public import HoldfastRedis
-public import HoldfastRuntime
+package import HoldfastAgents
+package import HoldfastJobs
+package import HoldfastLocks
+package import HoldfastRedis
+package import HoldfastRuntime
 import Synchronization
 
 /// Offers locks, fenced values and jobs to any number of clients over streamable HTTP.
@@ -10,35 +10,35 @@ import Synchronization
 /// It does not know how requests travel: an HTTP server passes them to ``answer(_:)`` and ``end(session:of:)``. A
 /// client of an older protocol gets a session with locks of its own. Clients of the stateless protocol have none, so
 /// whoever knows the token of a lock holds it.
-public final class MCPWebServer: Sendable {
+package final class MCPWebServer: Sendable {
     /// The most sessions at once.
-    public static let mostSessions = 1000
+    package static let mostSessions = 1000
     /// A session without locks ends after this time without a request.
-    public static let longestSilence = Duration.seconds(600)
+    package static let longestSilence = Duration.seconds(600)
 
     /// A message that a client has sent with POST.
-    public struct Request: Sendable {
+    package struct Request: Sendable {
         /// Who sends it. Nobody else can use the sessions of this caller.
-        public var caller: String
-        public var body: [UInt8]
+        package var caller: String
+        package var body: [UInt8]
         /// Finds a header field by its name, in any case.
-        public var header: @Sendable (String) -> String?
+        package var header: @Sendable (String) -> String?
         /// Applies the limits of the caller.
         package var check: MCPServer.Check?
 
-        public init(caller: String, body: [UInt8], header: @escaping @Sendable (String) -> String?) {
+        package init(caller: String, body: [UInt8], header: @escaping @Sendable (String) -> String?) {
             self.caller = caller
             self.body = body
             self.header = header
         }
     }
 
-    public struct Answer: Sendable, Hashable {
-        public var status: Int
+    package struct Answer: Sendable, Hashable {
+        package var status: Int
         /// The value of `Mcp-Session-Id` for a new session.
-        public var session: String?
+        package var session: String?
         /// JSON. Nil for a message that gets no answer.
-        public var body: JSONValue?
+        package var body: JSONValue?
     }
 
     private struct State {
@@ -59,7 +59,7 @@ public final class MCPWebServer: Sendable {
     ///   - locks: For the tools of locks; nil leaves them out.
     ///   - store: For the tools of jobs, and with `locks` for those of values. It must know `JobScripts.all`.
     ///   - keys: Those of the jobs.
-    public convenience init(
+    package convenience init(
         version: String, locks: LockCluster?, store: RedisClient?, keys: RQKeys = .standard,
         runtime: any Runtime = LiveRuntime()
     ) {
@@ -67,7 +67,7 @@ public final class MCPWebServer: Sendable {
     }
 
     /// - Parameter jobs: The exceptions to the rule that callers reach no internal jobs.
-    public init(
+    package init(
         version: String, locks: LockCluster?, store: RedisClient?, keys: RQKeys = .standard, jobs: JobGuard,
         runtime: any Runtime = LiveRuntime()
     ) {
@@ -80,7 +80,7 @@ public final class MCPWebServer: Sendable {
     }
 
     /// Answers one message. For the stateless protocol, cancelling the task cancels the call.
-    public func answer(_ request: Request) async -> Answer {
+    package func answer(_ request: Request) async -> Answer {
         let message: RPCMessage
         do {
             message = try RPCMessage(try JSONValue(exactly: request.body))
@@ -105,7 +105,7 @@ public final class MCPWebServer: Sendable {
 
     /// Ends a session and releases its locks, as the client asks with DELETE.
     /// - Returns: false if the caller has no such session.
-    public func end(session id: String, of caller: String) async -> Bool {
+    package func end(session id: String, of caller: String) async -> Bool {
         let session = state.withLock { state in
             state.sessions[id]?.caller == caller ? state.sessions.removeValue(forKey: id) : nil
         }
@@ -114,7 +114,7 @@ public final class MCPWebServer: Sendable {
     }
 
     /// Ends sessions that nobody uses any more, and those of callers who may not go on.
-    public func sweep(_ isAllowed: (String) -> Bool) async {
+    package func sweep(_ isAllowed: (String) -> Bool) async {
         let ended = state.withLock { state in
             let ended = state.sessions.filter { _, session in
                 !isAllowed(session.caller) || session.isIdle(for: Self.longestSilence, at: runtime.now)
@@ -126,7 +126,7 @@ public final class MCPWebServer: Sendable {
     }
 
     /// Releases all locks. Later messages are refused.
-    public func close() async {
+    package func close() async {
         let sessions = state.withLock { state in
             state.isClosed = true
             defer { state.sessions = [:] }

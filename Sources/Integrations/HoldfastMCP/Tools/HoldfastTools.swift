@@ -1,14 +1,14 @@
-public import HoldfastAgents
-public import HoldfastJobs
-public import HoldfastLocks
-public import HoldfastRedis
+package import HoldfastAgents
+package import HoldfastJobs
+package import HoldfastLocks
+package import HoldfastRedis
 
 /// Tools for locks, fenced values and jobs. One object serves one host, unless it is
 /// shared: the locks that are taken with its tools are
 /// renewed until ``close()``.
-public final class HoldfastTools: Sendable {
+package final class HoldfastTools: Sendable {
     /// Tells a model how the tools belong together.
-    public static let instructions = """
+    package static let instructions = """
         Use these tools when other agents, people or programs may work on the same thing at the same time.
         To change something that is shared: 1. acquire_lock with a name for the thing. 2. Do the work. 3. release_lock.
         If acquire_lock is refused, do not do the work: wait and try again, or do something else.
@@ -18,10 +18,10 @@ public final class HoldfastTools: Sendable {
         """
 
     /// Locks end so many seconds after this process was killed.
-    public static var lockSeconds: Int64 { HostLocks.ttl.components.seconds }
+    package static var lockSeconds: Int64 { HostLocks.ttl.components.seconds }
 
     /// All tools whose servers were given.
-    public let all: [AnyTool]
+    package let all: [AnyTool]
     private let locks: HostLocks?
 
     /// - Parameters:
@@ -30,14 +30,14 @@ public final class HoldfastTools: Sendable {
     ///   - keys: Those of the jobs.
     ///   - isShared: Whether clients share these tools that do not know each other. Then whoever has a lock's token is
     ///     its holder, and the tools never tell a token to somebody else.
-    public convenience init(
+    package convenience init(
         locks cluster: LockCluster?, store: RedisClient?, keys: RQKeys = .standard, isShared: Bool = false
     ) {
         self.init(locks: cluster, store: store, keys: keys, isShared: isShared, jobs: JobGuard())
     }
 
     /// - Parameter jobs: The exceptions to the rule that callers reach no internal jobs.
-    public init(
+    package init(
         locks cluster: LockCluster?, store: RedisClient?, keys: RQKeys = .standard, isShared: Bool = false,
         jobs: JobGuard
     ) {
@@ -51,10 +51,10 @@ public final class HoldfastTools: Sendable {
     }
 
     /// Whether a lock that was taken with the tools is still held.
-    public var holdsLocks: Bool { locks?.isEmpty == false }
+    package var holdsLocks: Bool { locks?.isEmpty == false }
 
     /// Releases all locks that were taken with the tools.
-    public func close() async { await locks?.close() }
+    package func close() async { await locks?.close() }
 }
 
 /// The parameters that several tools have.

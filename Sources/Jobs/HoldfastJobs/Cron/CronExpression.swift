@@ -7,8 +7,8 @@ import HoldfastValues
 /// reads it the same way. Cron itself is due on odd Mondays only, because it takes `*/2` for a star.
 ///
 /// The day fields also take croniter's `?`, `L`, `15W`, `fri#2` and `L5`. With one of the last three, both must match.
-public struct CronExpression: Sendable, Hashable, CustomStringConvertible {
-    public let description: String
+package struct CronExpression: Sendable, Hashable, CustomStringConvertible {
+    package let description: String
     let minute: CronField
     let hour: CronField
     let day: CronField
@@ -23,7 +23,7 @@ public struct CronExpression: Sendable, Hashable, CustomStringConvertible {
     static let horizonYears: Int64 = 41
 
     /// - Throws: ``JobsError`` with `invalid`, also for dates that do not exist, such as 30 February.
-    public init(_ text: String) throws(JobsError) {
+    package init(_ text: String) throws(JobsError) {
         let line = Self.nicknames[text.lowercased()] ?? text
         let fields = line.split(whereSeparator: { $0 == " " || $0 == "\t" })
         guard fields.count == 5, text.utf8.count <= 1024 else {

@@ -8,7 +8,7 @@ extension JobAdministration {
     ///   they stay deferred, as in RQ.
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it has ended or runs; `redis`.
     @discardableResult
-    public func cancel(_ id: JobID, enqueueDependents: Bool = false) async throws(JobsError) -> Dependents {
+    package func cancel(_ id: JobID, enqueueDependents: Bool = false) async throws(JobsError) -> Dependents {
         if let recorder = ClientCall.recorder {
             return try await recorder.recordForJobs("job.cancel", ["job": .string(id.text)]) { _, _ in
                 try await cancel(id, enqueueDependents: enqueueDependents)
@@ -21,7 +21,7 @@ extension JobAdministration {
     /// a job that says `queued` and is in no queue.
     ///
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it is not failed or stopped; `redis`.
-    public func requeue(_ id: JobID, atFront: Bool = false) async throws(JobsError) {
+    package func requeue(_ id: JobID, atFront: Bool = false) async throws(JobsError) {
         if let recorder = ClientCall.recorder {
             _ = try await recorder.recordForJobs("job.requeue", ["job": .string(id.text)]) { _, _ in
                 try await requeue(id, atFront: atFront)
@@ -40,7 +40,7 @@ extension JobAdministration {
     ///   - enqueueDependents: As for ``cancel(_:enqueueDependents:)``.
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it runs; `redis`.
     @discardableResult
-    public func delete(
+    package func delete(
         _ id: JobID, evenIfRunning: Bool = false, enqueueDependents: Bool = false
     ) async throws(JobsError) -> Dependents {
         if let recorder = ClientCall.recorder {
@@ -52,12 +52,12 @@ extension JobAdministration {
     }
 
     /// An execution that was told to stop.
-    public struct Stop: Sendable, Hashable {
-        public let executionID: String
-        public let workerName: String
+    package struct Stop: Sendable, Hashable {
+        package let executionID: String
+        package let workerName: String
         /// Whether the stop is already recorded. If not, a Python worker was asked to stop it, and may miss the
         /// message.
-        public let isRecorded: Bool
+        package let isRecorded: Bool
         /// Whether the message did not reach the Python worker, so that nothing stops.
         let isUnheard: Bool
     }
@@ -69,7 +69,7 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `noSuchJob`; `wrongState` if it does not run, or its Python worker cannot be
     ///   reached; `redis`.
     @discardableResult
-    public func stop(_ id: JobID) async throws(JobsError) -> [Stop] {
+    package func stop(_ id: JobID) async throws(JobsError) -> [Stop] {
         try await holding(id).stop(id)
     }
 

@@ -2,17 +2,17 @@ import HoldfastRedis
 
 extension JobAdministration {
     /// A limit and how much of it is used.
-    public struct LimitUse: Sendable, Hashable {
-        public let limit: JobLimit
+    package struct LimitUse: Sendable, Hashable {
+        package let limit: JobLimit
         /// How many jobs have a place. They wait in their queues, or run.
-        public let allowed: Int
+        package let allowed: Int
         /// How many jobs wait for a place.
-        public let waiting: Int
+        package let waiting: Int
     }
 
     /// The limits in use, sorted by key. A limit without jobs disappears within seconds.
     /// - Throws: ``JobsError`` with `redis`.
-    public func limits() async throws(JobsError) -> [LimitUse] {
+    package func limits() async throws(JobsError) -> [LimitUse] {
         try await partitions.gather { part throws(JobsError) in try await part.limits() }.joined()
             .sorted { $0.limit.key < $1.limit.key }
     }

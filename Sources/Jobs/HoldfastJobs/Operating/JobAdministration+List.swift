@@ -1,22 +1,22 @@
 import HoldfastRedis
-public import HoldfastRuntime
+package import HoldfastRuntime
 import HoldfastValues
 
 extension JobAdministration {
     /// A job in a list.
-    public struct ListedJob: Sendable, Hashable {
-        public let id: JobID
-        public let queue: QueueName
-        public let status: JobStatus
-        public let description: String
+    package struct ListedJob: Sendable, Hashable {
+        package let id: JobID
+        package let queue: QueueName
+        package let status: JobStatus
+        package let description: String
         /// Since when it is in this state; nil if its record does not say.
-        public let since: WallTime?
+        package let since: WallTime?
         /// When it enters its queue; nil if it is not scheduled.
-        public let due: WallTime?
+        package let due: WallTime?
     }
 
     /// The states that ``jobs(in:_:olderThan:limit:)-(QueueName,_,_,_)`` can list.
-    public static let listedStates: [JobStatus] = [
+    package static let listedStates: [JobStatus] = [
         .started, .queued, .scheduled, .deferred, .rateLimited, .failed, .canceled, .finished,
     ]
 
@@ -26,7 +26,7 @@ extension JobAdministration {
     ///
     /// - Parameter age: Only jobs that have been in this state for at least this long, by the server's clock.
     /// - Throws: ``JobsError`` with `redis`.
-    public func jobs(
+    package func jobs(
         in queue: QueueName, _ state: JobStatus, olderThan age: Duration = .zero, limit: Int = 100
     ) async throws(JobsError) -> [ListedJob] {
         try await jobs(in: [queue], [state], olderThan: age, limit: limit)

@@ -1,5 +1,5 @@
 import HoldfastRedis
-public import HoldfastRuntime
+package import HoldfastRuntime
 import HoldfastValues
 
 extension JobAdministration {
@@ -12,7 +12,7 @@ extension JobAdministration {
     /// - Parameter span: The pause ends after this time, in whole seconds (rounded up). Nil means until
     ///   ``resume(_:)-(QueueName)``.
     /// - Throws: ``JobsError`` with `redis`.
-    public func pause(_ queue: QueueName, for span: Duration? = nil) async throws(JobsError) {
+    package func pause(_ queue: QueueName, for span: Duration? = nil) async throws(JobsError) {
         try await set(keys.paused(queue), for: span)
     }
 
@@ -20,7 +20,7 @@ extension JobAdministration {
     /// - Returns: Whether the queue was paused.
     /// - Throws: ``JobsError`` with `redis`.
     @discardableResult
-    public func resume(_ queue: QueueName) async throws(JobsError) -> Bool {
+    package func resume(_ queue: QueueName) async throws(JobsError) -> Bool {
         try await unset(keys.paused(queue))
     }
 
@@ -28,7 +28,7 @@ extension JobAdministration {
     ///
     /// - Parameter span: As for ``pause(_:for:)-(QueueName,_)``.
     /// - Throws: ``JobsError`` with `redis`.
-    public func suspend(for span: Duration? = nil) async throws(JobsError) {
+    package func suspend(for span: Duration? = nil) async throws(JobsError) {
         try await set(keys.suspended, for: span)
     }
 
@@ -36,7 +36,7 @@ extension JobAdministration {
     /// - Returns: Whether the store was suspended.
     /// - Throws: ``JobsError`` with `redis`.
     @discardableResult
-    public func resume() async throws(JobsError) -> Bool {
+    package func resume() async throws(JobsError) -> Bool {
         try await unset(keys.suspended)
     }
 
@@ -65,19 +65,19 @@ extension JobAdministration {
     /// - Returns: How many jobs were deleted.
     /// - Throws: ``JobsError`` with `redis`. Jobs that were deleted before that stay deleted.
     @discardableResult
-    public func empty(_ queue: QueueName) async throws(JobsError) -> Int {
+    package func empty(_ queue: QueueName) async throws(JobsError) -> Int {
         try await partitions.concurrentMap { part throws(JobsError) in try await part.empty(queue) }
             .reduce(0, +)
     }
 
     /// A job that has failed or was stopped.
-    public struct FailedJob: Sendable, Hashable {
-        public let id: JobID
-        public let status: JobStatus
-        public let description: String
-        public let endedAt: WallTime?
+    package struct FailedJob: Sendable, Hashable {
+        package let id: JobID
+        package let status: JobStatus
+        package let description: String
+        package let endedAt: WallTime?
         /// The line of the failure that names the error; see ``JobResult/reason``.
-        public let reason: String
+        package let reason: String
     }
 
     /// The failed jobs of a queue, newest first: at most `limit` (up to 10000), after the first `offset`. Jobs whose
@@ -85,7 +85,7 @@ extension JobAdministration {
     /// on a later page.
     ///
     /// - Throws: ``JobsError`` with `redis`, or `unreadable` for a result that is not RQ's.
-    public func failed(
+    package func failed(
         _ queue: QueueName, limit: Int = 100, offset: Int = 0
     ) async throws(JobsError) -> [FailedJob] {
         let limit: Int = min(max(1, limit), 10_000)
@@ -110,14 +110,14 @@ extension JobAdministration {
     }
 
     /// The result of ``requeueFailed(_:)-(QueueName)``.
-    public struct RequeueTally: Sendable, Hashable, Codable {
-        public var requeued = 0
+    package struct RequeueTally: Sendable, Hashable, Codable {
+        package var requeued = 0
         /// Jobs whose records had expired. Their entries were removed.
-        public var vanished = 0
+        package var vanished = 0
         /// Jobs that stay failed, because another job with their unique key is live. Nil if there are none.
-        public var doubled: Int?
+        package var doubled: Int?
 
-        public init() {}
+        package init() {}
     }
 
     /// Enqueues all jobs of a queue again that have failed until now, oldest first. It works in atomic batches. A job
@@ -126,7 +126,7 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `redis`. Jobs that were enqueued before that stay enqueued, and the others stay
     ///   failed.
     @discardableResult
-    public func requeueFailed(_ queue: QueueName) async throws(JobsError) -> RequeueTally {
+    package func requeueFailed(_ queue: QueueName) async throws(JobsError) -> RequeueTally {
         try await requeueFailed(queue, only: nil)
     }
 

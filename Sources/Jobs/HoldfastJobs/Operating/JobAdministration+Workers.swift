@@ -11,7 +11,7 @@ extension JobAdministration {
     /// - Throws: ``JobsError`` with `wrongState` if it seems to live, `noSuchWorker` if nothing is known of it, or
     ///   `redis`.
     @discardableResult
-    public func forget(worker: String, evenIfAlive: Bool = false) async throws(JobsError) -> Int {
+    package func forget(worker: String, evenIfAlive: Bool = false) async throws(JobsError) -> Int {
         var returned: [Int] = []
         var outage: JobsError?
         for part in partitions.all {
@@ -31,7 +31,7 @@ extension JobAdministration {
     /// - Returns: Whether the worker was listening. Redis does not keep commands for later.
     /// - Throws: ``JobsError`` with `redis`.
     @discardableResult
-    public func shutDown(worker: String) async throws(JobsError) -> Bool {
+    package func shutDown(worker: String) async throws(JobsError) -> Bool {
         try await partitions.first.publish(.shutdown, to: worker)
     }
 
@@ -39,7 +39,7 @@ extension JobAdministration {
     /// - Returns: Whether the worker was listening.
     /// - Throws: ``JobsError`` with `redis`.
     @discardableResult
-    public func failRunning(ofWorker worker: String) async throws(JobsError) -> Bool {
+    package func failRunning(ofWorker worker: String) async throws(JobsError) -> Bool {
         try await partitions.first.publish(.killHorse, to: worker)
     }
 }

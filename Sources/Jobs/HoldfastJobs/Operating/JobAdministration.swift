@@ -1,4 +1,4 @@
-public import HoldfastRedis
+package import HoldfastRedis
 
 /// Manages the jobs, queues and workers of a server, including Python's.
 ///
@@ -6,11 +6,11 @@ public import HoldfastRedis
 ///
 /// Every change is atomic, and never affects a job that a worker has taken meanwhile. If the outcome of a call is
 /// unknown, you can repeat it.
-public struct JobAdministration: Sendable {
-    public let client: RedisClient
-    public let keys: RQKeys
+package struct JobAdministration: Sendable {
+    package let client: RedisClient
+    package let keys: RQKeys
 
-    public init(_ client: RedisClient, keys: RQKeys = .standard) {
+    package init(_ client: RedisClient, keys: RQKeys = .standard) {
         self.client = client
         self.keys = keys.on(client)
     }
@@ -23,10 +23,10 @@ public struct JobAdministration: Sendable {
     }
 
     /// What happened to the dependents of a job that was canceled or deleted.
-    public struct Dependents: Sendable, Hashable, Codable {
+    package struct Dependents: Sendable, Hashable, Codable {
         /// How many do not wait for that job any longer. They were enqueued, or wait for other jobs.
-        public let enqueued: Int
+        package let enqueued: Int
         /// How many stay deferred. Cancel or delete them too.
-        public let waiting: Int
+        package let waiting: Int
     }
 }

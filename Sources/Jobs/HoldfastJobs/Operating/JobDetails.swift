@@ -1,26 +1,26 @@
 import HoldfastRedis
-public import HoldfastRuntime
+package import HoldfastRuntime
 
 /// Everything that is known about one job.
-public struct JobDetails: Sendable, Hashable {
-    public let job: JobRecord
+package struct JobDetails: Sendable, Hashable {
+    package let job: JobRecord
     /// The newest result.
-    public let result: JobResult?
+    package let result: JobResult?
     /// How many jobs come before it in its queue; nil if it does not wait there.
-    public let position: Int?
+    package let position: Int?
     /// When it enters its queue; nil if it is not scheduled.
-    public let due: WallTime?
+    package let due: WallTime?
     /// The time until its record expires; nil means never.
-    public let expiresIn: Duration?
+    package let expiresIn: Duration?
     /// The jobs that it depends on.
-    public let dependencies: [JobID]
+    package let dependencies: [JobID]
     /// The jobs that depend on it.
-    public let dependents: [JobID]
+    package let dependents: [JobID]
 }
 
 extension JobAdministration {
     /// - Throws: ``JobsError`` with `noSuchJob`; `unreadable` for a record that is not RQ's; `redis`.
-    public func details(of id: JobID) async throws(JobsError) -> JobDetails {
+    package func details(of id: JobID) async throws(JobsError) -> JobDetails {
         try await holding(id).details(of: id)
     }
 }

@@ -1,48 +1,48 @@
-public import HoldfastRedis
-public import HoldfastRuntime
+package import HoldfastRedis
+package import HoldfastRuntime
 import HoldfastValues
 
 /// All queues and workers of a server, including Python's.
-public struct JobsOverview: Sendable, Hashable {
+package struct JobsOverview: Sendable, Hashable {
     /// Sorted by name.
-    public let queues: [QueueInfo]
+    package let queues: [QueueInfo]
     /// Sorted by name.
-    public let workers: [WorkerInfo]
+    package let workers: [WorkerInfo]
     /// Whether `rq suspend` stops the workers from taking jobs.
-    public let isSuspended: Bool
+    package let isSuspended: Bool
 
-    public struct QueueInfo: Sendable, Hashable {
-        public let name: String
-        public let counts: QueueCounts
+    package struct QueueInfo: Sendable, Hashable {
+        package let name: String
+        package let counts: QueueCounts
         /// Whether ``JobAdministration/pause(_:for:)-(QueueName,_)`` stops Holdfast's workers from taking its jobs.
-        public let isPaused: Bool
+        package let isPaused: Bool
         /// How long the next job has waited, by the server's clock. Nil if the queue is empty, or if the producer did
         /// not write the time.
-        public let latency: Duration?
+        package let latency: Duration?
     }
 
-    public struct WorkerInfo: Sendable, Hashable {
-        public let name: String
-        public let queues: [String]
+    package struct WorkerInfo: Sendable, Hashable {
+        package let name: String
+        package let queues: [String]
         /// RQ's names: `busy`, `idle`, `started`, `suspended`; `?` if unknown.
-        public let state: String
-        public let hostname: String
-        public let pid: Int?
-        public let running: Int
-        public let succeeded: Int
-        public let failed: Int
-        public let lastHeartbeat: WallTime?
+        package let state: String
+        package let hostname: String
+        package let pid: Int?
+        package let running: Int
+        package let succeeded: Int
+        package let failed: Int
+        package let lastHeartbeat: WallTime?
     }
 
     /// The maximum number of queues, and of workers, that ``read(_:keys:)`` returns: there is none any more.
-    public static let limit = Int.max
+    package static let limit = Int.max
 
     /// How many queues one script measures.
     static let batch = 100
 
     /// Measures every queue, a hundred at a time. ``queueNames(_:keys:)`` only lists them.
     /// - Throws: ``JobsError`` with `redis`.
-    public static func read(_ client: RedisClient, keys: RQKeys = .standard) async throws(JobsError) -> JobsOverview {
+    package static func read(_ client: RedisClient, keys: RQKeys = .standard) async throws(JobsError) -> JobsOverview {
         let keys: RQKeys = keys.on(client)
         do {
             let (queues, isSuspended) = try await measure(try await queueNames(client, keys: keys), client, keys)
@@ -63,7 +63,7 @@ public struct JobsOverview: Sendable, Hashable {
 
     /// The names of all queues that have ever had a job, sorted.
     /// - Throws: ``JobsError`` with `redis`.
-    public static func queueNames(
+    package static func queueNames(
         _ client: RedisClient, keys: RQKeys = .standard
     ) async throws(JobsError) -> [String] {
         try await JobsError.wrapping { () async throws(RedisError) in

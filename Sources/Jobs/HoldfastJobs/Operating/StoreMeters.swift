@@ -1,5 +1,5 @@
-public import CoreMetrics
-public import HoldfastRedis
+package import CoreMetrics
+package import HoldfastRedis
 import HoldfastRuntime
 
 /// Gauges of the queues and workers on a server. ``refresh(_:)`` updates them.
@@ -9,7 +9,7 @@ import HoldfastRuntime
 /// - `holdfast_job_queue_latency_seconds`, with `queue`: how long the next job has waited; 0 if there is none.
 /// - `holdfast_job_queue_paused`, with `queue`: 1 while the queue is paused or all queues are suspended.
 /// - `holdfast_job_workers`, with `state` (`busy`, `idle`, `other`): all workers of the server, including Python's.
-public struct StoreMeters: Sendable {
+package struct StoreMeters: Sendable {
     private struct QueueMeters: Sendable {
         let jobs: [Meter]
         let latency: Meter
@@ -25,7 +25,7 @@ public struct StoreMeters: Sendable {
     private let keys: RQKeys
 
     /// - Parameter queues: The queues to measure. Keep their number small, because each adds its own time series.
-    public init(_ factory: any MetricsFactory, queues: [QueueName], keys: RQKeys = .standard) {
+    package init(_ factory: any MetricsFactory, queues: [QueueName], keys: RQKeys = .standard) {
         let prefix = "holdfast_job_"
         names = queues
         self.keys = keys
@@ -44,7 +44,7 @@ public struct StoreMeters: Sendable {
     }
 
     /// - Throws: ``JobsError`` with `redis`. Then the gauges keep their values.
-    public func refresh(_ client: RedisClient) async throws(JobsError) {
+    package func refresh(_ client: RedisClient) async throws(JobsError) {
         let (measured, isSuspended) = try await JobsError.wrapping { () async throws(RedisError) in
             try await JobsOverview.measure(names.map(\.text), client, keys.on(client))
         }

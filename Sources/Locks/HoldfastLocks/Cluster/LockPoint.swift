@@ -1,9 +1,9 @@
 /// The named points of an acquisition at which a chaos test may stop or kill the process.
-public enum LockPoint {
+package enum LockPoint {
     /// Further nodes are about to be asked for a grant.
-    public static let asking = "lock.asking"
+    package static let asking = "lock.asking"
     /// A majority granted different numbers, and the largest is about to be written back.
-    public static let confirming = "lock.confirming"
+    package static let confirming = "lock.confirming"
     /// A majority stores the token, and the caller does not know it yet.
-    public static let granted = "lock.granted"
+    package static let granted = "lock.granted"
 }

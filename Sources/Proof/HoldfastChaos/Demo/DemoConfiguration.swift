@@ -1,23 +1,23 @@
 /// The size of a demonstration, and its faults.
-public struct DemoConfiguration: Sendable, Hashable {
+package struct DemoConfiguration: Sendable, Hashable {
     /// The number of lock nodes.
-    public var nodes = 5
+    package var nodes = 5
     /// The number of worker processes.
-    public var workers = 6
+    package var workers = 6
     /// How long transfers are requested and faults are injected. The time for the remaining work and the audit comes on
     /// top.
-    public var seconds = 20
-    public var seed: UInt64 = 1
+    package var seconds = 20
+    package var seed: UInt64 = 1
     /// The number of faults relative to the default; 0 injects none.
-    public var faultRate = 1.0
+    package var faultRate = 1.0
     /// Switches off the ledger's fencing, to show the damage that it prevents.
-    public var unsafe = false
+    package var unsafe = false
     /// The directory for logs and histories, which is kept; nil for a temporary one that is removed.
-    public var directory: String?
+    package var directory: String?
     /// The program whose `chaos worker` command runs a worker.
-    public var program: String
+    package var program: String
 
-    public init(program: String) { self.program = program }
+    package init(program: String) { self.program = program }
 
     /// - Throws: ``ChaosError`` that says which option to change.
     func validate() throws(ChaosError) {
@@ -31,7 +31,7 @@ public struct DemoConfiguration: Sendable, Hashable {
     }
 
     /// The number of replicas of the store, whose primary is killed if there are any.
-    public var replicas: Int { faultRate > 0 ? 2 : 0 }
+    package var replicas: Int { faultRate > 0 ? 2 : 0 }
 
     /// One line that says what will run.
     package var summary: String {

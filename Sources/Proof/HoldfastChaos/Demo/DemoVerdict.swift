@@ -1,21 +1,21 @@
-public import HoldfastHistory
+package import HoldfastHistory
 
 /// The result of a demonstration.
-public struct DemoVerdict: Sendable, Hashable {
+package struct DemoVerdict: Sendable, Hashable {
     /// One line of the result: a number, and whether it has the required value.
-    public struct Line: Sendable, Hashable {
-        public var what: String
-        public var value: String
+    package struct Line: Sendable, Hashable {
+        package var what: String
+        package var value: String
         /// Whether the value is the required one; nil if there is no requirement.
-        public var holds: Bool?
+        package var holds: Bool?
     }
 
     /// The judgements of the checkers, one per guarantee.
-    public var judgements: [Judgement]
-    public var lines: [Line] = []
+    package var judgements: [Judgement]
+    package var lines: [Line] = []
 
     /// Whether every guarantee held and the planned faults really happened.
-    public var holds: Bool { !lines.contains { $0.holds == false } }
+    package var holds: Bool { !lines.contains { $0.holds == false } }
 
     init(_ result: ChaosResult, _ race: DemoRace) {
         self.init(result)

@@ -1,17 +1,17 @@
 import Foundation
 import Glibc
-public import HoldfastRuntime
+package import HoldfastRuntime
 
 /// Stops or kills a process at a named point. The fault injector writes an order: a file named after the process and
 /// the point. The first task of the process that reaches the point removes the file, and stops or kills the whole
 /// process there.
-public struct ChaosOrders: Sendable {
-    public enum Order: String, Sendable { case stop, kill }
+package struct ChaosOrders: Sendable {
+    package enum Order: String, Sendable { case stop, kill }
 
     private let directory: String
 
     /// - Parameter directory: An existing directory that only this run uses.
-    public init(directory: String) { self.directory = directory }
+    package init(directory: String) { self.directory = directory }
 
     private func path(_ process: String, _ point: String) -> String { "\(directory)/\(process)@\(point)" }
 
@@ -50,21 +50,21 @@ public struct ChaosOrders: Sendable {
 }
 
 /// The live runtime, which also executes orders at named points.
-public struct ChaosRuntime: Runtime {
+package struct ChaosRuntime: Runtime {
     private let live = LiveRuntime()
     private let orders: ChaosOrders
     private let process: String
 
     /// - Parameter process: The name of this process in the orders.
-    public init(orders: ChaosOrders, process: String) {
+    package init(orders: ChaosOrders, process: String) {
         self.orders = orders
         self.process = process
     }
 
-    public var now: Instant { live.now }
-    public var wallTime: WallTime { live.wallTime }
-    public func sleep(until deadline: Instant) async throws { try await live.sleep(until: deadline) }
-    public func randomBits() -> UInt64 { live.randomBits() }
-    public func reach(_ point: String) async { pass(point) }
-    public func pass(_ point: String) { orders.obey(as: process, at: point) }
+    package var now: Instant { live.now }
+    package var wallTime: WallTime { live.wallTime }
+    package func sleep(until deadline: Instant) async throws { try await live.sleep(until: deadline) }
+    package func randomBits() -> UInt64 { live.randomBits() }
+    package func reach(_ point: String) async { pass(point) }
+    package func pass(_ point: String) { orders.obey(as: process, at: point) }
 }

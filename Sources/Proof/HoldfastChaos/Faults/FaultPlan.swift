@@ -32,8 +32,8 @@ struct FaultPlan: Sendable, Hashable {
 
     /// The connection of a worker's place to a node.
     struct Link: Sendable, Hashable {
-        public var worker: Int
-        public var node: Int
+        package var worker: Int
+        package var node: Int
     }
 
     /// Faults that happen one after the other, because the plan cannot know how long each takes.
@@ -50,11 +50,11 @@ struct FaultPlan: Sendable, Hashable {
 
     struct Entry: Sendable, Hashable {
         /// Its place in the plan, from 1.
-        public var number: Int
-        public var at: Duration
+        package var number: Int
+        package var at: Duration
         /// The kind of fault, as the scenario names it.
-        public var title: String
-        public var fault: Fault
+        package var title: String
+        package var fault: Fault
 
         /// Where a worker or its program is hit; nil for any place, and for other faults.
         var point: String? {
@@ -226,5 +226,5 @@ extension Duration {
 
 extension Scenario {
     /// How many faults of each kind a run with this seed plans.
-    public func plannedFaults(seed: UInt64) -> [String: Int] { FaultPlan(self, seed: seed).counts }
+    package func plannedFaults(seed: UInt64) -> [String: Int] { FaultPlan(self, seed: seed).counts }
 }

@@ -1,29 +1,29 @@
 /// The results of the planned faults of one kind.
-public struct FaultTally: Sendable, Hashable, Codable {
+package struct FaultTally: Sendable, Hashable, Codable {
     /// One form of a fault: at one point, or with one kind of restart.
-    public struct Variant: Sendable, Hashable, Codable {
-        public var name: String
-        public var planned = 0
-        public var confirmed = 0
+    package struct Variant: Sendable, Hashable, Codable {
+        package var name: String
+        package var planned = 0
+        package var confirmed = 0
     }
 
     /// The name of the fault in the scenario, such as `kill worker`.
-    public var title: String
-    public var planned: Int
-    public var injected = 0
+    package var title: String
+    package var planned: Int
+    package var injected = 0
     /// The number of injected faults that were confirmed from outside: by the state of a process, by a server's own
     /// report or by the counters of a link.
-    public var confirmed = 0
+    package var confirmed = 0
     /// The number of injected faults that could not be undone. The rest of the run then had fewer servers or workers
     /// than planned.
-    public var unhealed = 0
+    package var unhealed = 0
     /// The reasons why other faults could not be injected, each reason once, at most five.
-    public var reasons: [String] = []
+    package var reasons: [String] = []
     /// The forms, by name; empty if the fault has only one form.
-    public var variants: [Variant] = []
+    package var variants: [Variant] = []
     /// What this machine lacks for faults of this kind; nil if nothing is missing. Such faults are skipped and
     /// reported.
-    public var absence: String?
+    package var absence: String?
 
     init(_ title: String, planned: Int) {
         self.title = title
@@ -61,5 +61,5 @@ public struct FaultTally: Sendable, Hashable, Codable {
 
     /// Whether enough faults happened. A run without its planned faults proves nothing, so at least half of them must
     /// have been confirmed.
-    public var isEnough: Bool { planned > 0 && confirmed >= (planned + 1) / 2 && unhealed == 0 }
+    package var isEnough: Bool { planned > 0 && confirmed >= (planned + 1) / 2 && unhealed == 0 }
 }

@@ -1,17 +1,17 @@
-public import HoldfastHistory
+package import HoldfastHistory
 package import Foundation
 import HoldfastProcess
 import HoldfastRuntime
 
 /// The files that a run leaves behind: `results.json`, `history.jsonl`, `junit.xml`, `report.html` and the scenario.
-public struct ReportDirectory: Sendable {
-    public let path: String
+package struct ReportDirectory: Sendable {
+    package let path: String
 
-    public init(_ path: String) { self.path = path }
+    package init(_ path: String) { self.path = path }
 
     /// - Parameter scenarioFile: The scenario's file. It is copied, so that the run can be repeated and judged again.
     /// - Throws: ``ChaosError`` when a file cannot be written.
-    public func write(_ outcome: ChaosRun.Outcome, scenarioFile: String) throws {
+    package func write(_ outcome: ChaosRun.Outcome, scenarioFile: String) throws {
         try write(outcome, scenario: try Scenario.source(scenarioFile))
     }
 
@@ -24,7 +24,7 @@ public struct ReportDirectory: Sendable {
     }
 
     /// Writes the files that depend on the history. They are written again when the history is judged again.
-    public func write(_ result: ChaosResult, _ history: History) throws {
+    package func write(_ result: ChaosResult, _ history: History) throws {
         try save(try Self.json(result), as: "results.json")
         try save(Data(JUnitReport.text([result], []).utf8), as: "junit.xml")
         try save(
@@ -33,7 +33,7 @@ public struct ReportDirectory: Sendable {
     }
 
     /// Writes the summary of several runs.
-    public func write(_ summary: BatterySummary) throws {
+    package func write(_ summary: BatterySummary) throws {
         try prepare()
         try save(try Self.json(summary), as: "battery.json")
         try save(Data(JUnitReport.text(summary.results, summary.hunts, gaps: summary.gaps).utf8), as: "junit.xml")
@@ -42,7 +42,7 @@ public struct ReportDirectory: Sendable {
     // MARK: - Reading
 
     /// The scenario of the run, with the duration that the run had.
-    public func scenario() throws -> Scenario {
+    package func scenario() throws -> Scenario {
         let result = try result()
         var scenario = try Scenario(file: "\(path)/scenario.yml", hasRun: true)
         scenario.name = result.scenario
@@ -61,7 +61,7 @@ public struct ReportDirectory: Sendable {
         return scenario
     }
 
-    public func result() throws -> ChaosResult {
+    package func result() throws -> ChaosResult {
         guard let data = FileManager.default.contents(atPath: "\(path)/results.json") else {
             throw ChaosError(
                 "\(path) has no results.json of a run: give one of the directories inside that of --report",
@@ -72,10 +72,10 @@ public struct ReportDirectory: Sendable {
         }
     }
 
-    public func history() throws -> History { try History(file: "\(path)/history.jsonl") }
+    package func history() throws -> History { try History(file: "\(path)/history.jsonl") }
 
     /// Judges the run again from its history. Without `results.json`, only the scenario's guarantees are judged.
-    public func judgeAgain() throws -> (result: ChaosResult, history: History) {
+    package func judgeAgain() throws -> (result: ChaosResult, history: History) {
         // A history can be long: what is missing beside it is told first.
         let isOurs: Bool = ["results.json", "battery.json"].contains {
             FileManager.default.fileExists(atPath: "\(path)/\($0)")
@@ -95,7 +95,7 @@ public struct ReportDirectory: Sendable {
     // MARK: -
 
     /// Makes the directory. Called before a run, it fails before the work is done.
-    public func prepare() throws {
+    package func prepare() throws {
         do { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true) } catch {
             throw ChaosError("cannot make the directory \(path): \(error.systemReason)")
         }

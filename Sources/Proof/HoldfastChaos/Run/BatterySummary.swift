@@ -1,30 +1,30 @@
-public import HoldfastHistory
+package import HoldfastHistory
 
 /// The search for a mutant: whether the checkers noticed the missing protection.
-public struct MutantHunt: Sendable, Hashable, Codable {
-    public var mutant: Mutant
-    public var scenario: String
-    public var runs = 0
+package struct MutantHunt: Sendable, Hashable, Codable {
+    package var mutant: Mutant
+    package var scenario: String
+    package var runs = 0
     /// The violation that revealed the mutant; nil if it survived.
-    public var evidence: String?
+    package var evidence: String?
 
-    public init(mutant: Mutant, scenario: String) {
+    package init(mutant: Mutant, scenario: String) {
         self.mutant = mutant
         self.scenario = scenario
     }
 
-    public var isFound: Bool { evidence != nil }
+    package var isFound: Bool { evidence != nil }
 }
 
 /// The combined result of several runs.
-public struct BatterySummary: Sendable, Codable {
-    public var verdict: Verdict
-    public var results: [ChaosResult]
-    public var hunts: [MutantHunt]
+package struct BatterySummary: Sendable, Codable {
+    package var verdict: Verdict
+    package var results: [ChaosResult]
+    package var hunts: [MutantHunt]
     /// Events that had to happen in at least one run of a scenario but did not, by scenario.
-    public var missing: [String: [Occurrence]]
+    package var missing: [String: [Occurrence]]
     /// The faults of all runs together, one entry for each form of each kind of fault.
-    public var faults: [FaultTotal]
+    package var faults: [FaultTotal]
 
     /// The events and faults that had to happen in one of the runs, but did not.
     var gaps: [String] {
@@ -34,7 +34,7 @@ public struct BatterySummary: Sendable, Codable {
 
     package var conclusion: Conclusion { Conclusion(verdict, of: results.map(\.conclusion)) }
 
-    public init(_ results: [ChaosResult], _ hunts: [MutantHunt]) {
+    package init(_ results: [ChaosResult], _ hunts: [MutantHunt]) {
         self.results = results
         self.hunts = hunts
         missing = [:]

@@ -1,27 +1,27 @@
 /// The options for running a scenario.
-public struct ChaosOptions: Sendable, Hashable {
+package struct ChaosOptions: Sendable, Hashable {
     /// The seed that determines the work and the faults.
-    public var seed: UInt64 = 1
+    package var seed: UInt64 = 1
     /// A protection to switch off, to show the damage that it prevents.
-    public var mutant: Mutant?
+    package var mutant: Mutant?
     /// The URLs of existing lock nodes, which are not harmed; nil to start new ones.
-    public var nodes: [String]?
+    package var nodes: [String]?
     /// The places in ``nodes`` of those that suffer faults; nil for all. Workers reach the others directly.
     var linkedNodes: [Int]?
     /// The URL of an existing store; nil to start one.
-    public var store: String?
+    package var store: String?
     /// The command line of an adapter for another lock library, which is then tested instead of Holdfast's locks.
-    public var adapter: String?
+    package var adapter: String?
     /// The directory for logs and histories, which is kept; nil for a temporary one that is removed.
-    public var directory: String?
+    package var directory: String?
     /// Whether a run may pass although faults have not tested each place of an application. Its aimed faults then go on
     /// only for the budget's `coverage`.
-    public var acceptsPartial: Bool = false
+    package var acceptsPartial: Bool = false
     /// The program that runs the workers.
-    public var program: String
-    public var workerArguments = ["chaos", "worker"]
+    package var program: String
+    package var workerArguments = ["chaos", "worker"]
 
-    public init(program: String) { self.program = program }
+    package init(program: String) { self.program = program }
 
     /// The URLs of all nodes, with these in the places of the linked ones.
     func nodeURLs(linked urls: [String]) -> [String] {

@@ -1,38 +1,38 @@
-public import HoldfastHistory
+package import HoldfastHistory
 import HoldfastTerminal
 
 /// The result of a run.
-public struct ChaosResult: Sendable, Hashable, Codable {
-    public var scenario: String
-    public var about: String
-    public var seed: UInt64
-    public var seconds: Int
-    public var mutant: Mutant?
-    public var verdict: Verdict
-    public var judgements: [Judgement]
-    public var faults: [FaultTally]
+package struct ChaosResult: Sendable, Hashable, Codable {
+    package var scenario: String
+    package var about: String
+    package var seed: UInt64
+    package var seconds: Int
+    package var mutant: Mutant?
+    package var verdict: Verdict
+    package var judgements: [Judgement]
+    package var faults: [FaultTally]
     /// How often each event of the scenario's list `sometimes` happened, by name.
-    public var occurrences: [String: Int]
+    package var occurrences: [String: Int]
     /// The events that must happen in at least one run of the series.
-    public var expected: [Occurrence]
-    public var isDrained: Bool
-    public var workersStarted: Int
+    package var expected: [Occurrence]
+    package var isDrained: Bool
+    package var workersStarted: Int
     /// The workers that did not end when they were asked to, and had to be killed.
-    public var workersStuck: [String]
+    package var workersStuck: [String]
     /// The number of jobs that failed for good.
-    public var jobsFailed: Int
+    package var jobsFailed: Int
     /// Where the commands of a user's application ran.
-    public var directory: String?
+    package var directory: String?
     /// Only `holdfast verify` searches a lock.
-    public var search: SearchReport?
+    package var search: SearchReport?
     /// What the faults of an application's scenario cannot reach; nil if nothing is known to be missing.
-    public var untested: [String]?
+    package var untested: [String]?
     /// What the run had to test: the places of an application, or the scenes of a lock. Nil if there is nothing.
-    public var checklist: Checklist?
+    package var checklist: Checklist?
     /// A sentence each about the crashes of an application's load and of its workers; nil if there was none.
-    public var crashes: [String]?
+    package var crashes: [String]?
     /// What the faults did to each job function and step; nil unless this is the result of an application.
-    public var coverage: [FunctionCoverage]?
+    package var coverage: [FunctionCoverage]?
 
     /// The sentences that qualify the verdict.
     package var remarks: [String] {
@@ -103,7 +103,7 @@ public struct ChaosResult: Sendable, Hashable, Codable {
 
     /// Judges the same run again from its history. The record of its faults, and whether its work was done, stays
     /// unchanged.
-    public func judgedAgain(_ history: History, _ scenario: Scenario) -> ChaosResult {
+    package func judgedAgain(_ history: History, _ scenario: Scenario) -> ChaosResult {
         var result = self
         let judged = Self.judge(history, scenario, isDrained: isDrained, faults)
         result.judgements = judged + [Self.workIsDone, Self.faultsHappened, Self.placesTested].compactMap(judgement)
@@ -130,7 +130,7 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     }
 
     /// The judgement of a guarantee; nil if it was not judged.
-    public func judgement(_ guarantee: String) -> Judgement? { judgements.first { $0.guarantee == guarantee } }
+    package func judgement(_ guarantee: String) -> Judgement? { judgements.first { $0.guarantee == guarantee } }
 
     private static let workIsDone: String = "all work is done in time"
     private static let placesTested: String = "each place was tested"
@@ -164,7 +164,7 @@ public struct ChaosResult: Sendable, Hashable, Codable {
     }
 
     /// The name of the judgement about the planned faults, see ``FaultTally``.
-    public static let faultsHappened = "the planned faults happened"
+    package static let faultsHappened = "the planned faults happened"
 
     /// A run that did not suffer what it planned shows nothing.
     private static func judgeFaults(_ tallies: [FaultTally]) -> Judgement {

@@ -1,23 +1,23 @@
 import Foundation
 import HoldfastCluster
-public import HoldfastHistory
+package import HoldfastHistory
 import HoldfastLocks
-public import HoldfastRuntime
+package import HoldfastRuntime
 
 /// One run of a scenario. It starts the servers and workers, injects the faults, stops everything, and judges the
 /// history.
-public struct ChaosRun: Sendable {
+package struct ChaosRun: Sendable {
     /// The result and the history of a run.
-    public struct Outcome: Sendable {
-        public var result: ChaosResult
-        public var history: History
+    package struct Outcome: Sendable {
+        package var result: ChaosResult
+        package var history: History
 
         /// The verdicts as JUnit XML.
-        public var junit: String { JUnitReport.text([result], []) }
+        package var junit: String { JUnitReport.text([result], []) }
 
         /// The report as one HTML page.
         /// - Parameter command: The command that repeats the run.
-        public func page(command: String) -> String { HTMLReport.text(result, history, command: command) }
+        package func page(command: String) -> String { HTMLReport.text(result, history, command: command) }
     }
 
     private let scenario: Scenario
@@ -25,10 +25,10 @@ public struct ChaosRun: Sendable {
     private let runtime: any Runtime
     private let watch: @Sendable (ChaosSnapshot) -> Void
     /// Called with the result while the servers still run, which end when it returns.
-    public var beforeEnd: @Sendable (ChaosResult) async -> Void = { _ in }
+    package var beforeEnd: @Sendable (ChaosResult) async -> Void = { _ in }
 
     /// - Parameter watch: Called with the current state a few times a second.
-    public init(
+    package init(
         _ scenario: Scenario, _ options: ChaosOptions, runtime: any Runtime = LiveRuntime(),
         watch: @escaping @Sendable (ChaosSnapshot) -> Void = { _ in }
     ) {
@@ -40,7 +40,7 @@ public struct ChaosRun: Sendable {
 
     /// Runs the scenario. No process is left running, even after an error.
     /// - Throws: ``ChaosError``, ``ClusterError`` or another error when the scenario could not be run.
-    public func run() async throws -> Outcome {
+    package func run() async throws -> Outcome {
         let directory =
             options.directory
             ?? FileManager.default.temporaryDirectory.path + "/holdfast-chaos-" + runtime.randomHex(bytes: 6)

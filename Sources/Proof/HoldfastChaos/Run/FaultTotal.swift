@@ -1,18 +1,18 @@
 /// One form of one kind of fault, over all runs of a series.
-public struct FaultTotal: Sendable, Hashable, Codable {
+package struct FaultTotal: Sendable, Hashable, Codable {
     /// The name of the fault in the scenarios.
-    public var title: String
+    package var title: String
     /// The form, such as a point or a kind of restart; empty if there is only one.
-    public var form: String
-    public var planned = 0
+    package var form: String
+    package var planned = 0
     /// The number of faults that were confirmed from outside.
-    public var confirmed = 0
+    package var confirmed = 0
     /// What the machine lacks for this fault; nil if nothing is missing.
-    public var absence: String?
+    package var absence: String?
 
     /// Whether the fault was planned at least three times but never confirmed, although the machine lacks nothing for
     /// it.
-    public var isMissing: Bool { planned >= 3 && confirmed == 0 && absence == nil }
+    package var isMissing: Bool { planned >= 3 && confirmed == 0 && absence == nil }
 
     init(_ title: String, _ form: String) {
         self.title = title

@@ -1,6 +1,6 @@
 /// A kind of fault that a scenario injects repeatedly.
-public struct FaultSpec: Sendable, Hashable {
-    public enum Kind: String, Sendable, Hashable, Codable, CaseIterable {
+package struct FaultSpec: Sendable, Hashable {
+    package enum Kind: String, Sendable, Hashable, Codable, CaseIterable {
         /// The process is killed by SIGKILL. Workers are replaced, and nodes are started again.
         case kill
         /// The process is paused by SIGSTOP, and resumed later by SIGCONT.
@@ -71,19 +71,19 @@ public struct FaultSpec: Sendable, Hashable {
         case move
 
         /// Whether the fault is a step of an operator, who takes it only when the doctor allows it.
-        public var isOfMaintenance: Bool { stopsOneNode || [.freeze, .rotatePassword, .move].contains(self) }
+        package var isOfMaintenance: Bool { stopsOneNode || [.freeze, .rotatePassword, .move].contains(self) }
 
         /// Whether the fault is a step of maintenance in which one node goes down.
         var stopsOneNode: Bool { self == .reboot || self == .replace || self == .supersede }
 
         /// Whether the fault moves a partition of a Redis Cluster.
-        public var isOfShards: Bool { self == .reshard || self == .reshardFix || self == .reshardFailover }
+        package var isOfShards: Bool { self == .reshard || self == .reshardFix || self == .reshardFailover }
 
         /// Whether the fault affects only a store with replicas.
-        public var isOfReplicas: Bool { [.lag, .cutOff, .failover, .reshardFailover].contains(self) }
+        package var isOfReplicas: Bool { [.lag, .cutOff, .failover, .reshardFailover].contains(self) }
 
         /// Whether the fault affects the links between workers and servers.
-        public var isOfNetwork: Bool {
+        package var isOfNetwork: Bool {
             switch self {
             case .delay, .stall, .dropRequests, .dropReplies, .lateRequests, .reset, .refuse: true
             default: false
@@ -91,13 +91,13 @@ public struct FaultSpec: Sendable, Hashable {
         }
 
         /// Whether the fault needs the library between a server and its disk.
-        public var isOfDisk: Bool { self == .diskFull || self == .fsyncError }
+        package var isOfDisk: Bool { self == .diskFull || self == .fsyncError }
 
         /// Whether the fault uses packet rules of the kernel.
-        public var isOfKernel: Bool { self == .kernelDropRequests || self == .kernelDropReplies }
+        package var isOfKernel: Bool { self == .kernelDropRequests || self == .kernelDropReplies }
 
         /// Whether the fault affects workers, or starts one.
-        public var isOfWorkers: Bool {
+        package var isOfWorkers: Bool {
             switch self {
             case .kill, .pause, .killProgram, .otherNodes: true
             default: false
@@ -105,7 +105,7 @@ public struct FaultSpec: Sendable, Hashable {
         }
 
         /// Whether the fault affects the clocks of lock nodes.
-        public var isOfClock: Bool {
+        package var isOfClock: Bool {
             switch self {
             case .clockForward, .clockBack, .clockFast, .clockSlow: true
             default: false
@@ -114,7 +114,7 @@ public struct FaultSpec: Sendable, Hashable {
     }
 
     /// The target of a fault.
-    public enum Target: Sendable, Hashable {
+    package enum Target: Sendable, Hashable {
         /// A worker, chosen at random when the fault is due.
         case worker
         /// One lock node.
@@ -134,7 +134,7 @@ public struct FaultSpec: Sendable, Hashable {
     }
 
     /// The state in which a killed node restarts.
-    public enum Restart: String, Sendable, Hashable, Codable, CaseIterable {
+    package enum Restart: String, Sendable, Hashable, Codable, CaseIterable {
         case data
         /// Without its data, as after the loss of a disk.
         case empty
@@ -155,7 +155,7 @@ public struct FaultSpec: Sendable, Hashable {
     }
 
     /// How the node list of another worker differs.
-    public enum NodeList: String, Sendable, Hashable, Codable, CaseIterable {
+    package enum NodeList: String, Sendable, Hashable, Codable, CaseIterable {
         /// It contains only a majority of the nodes.
         case shorter
         /// It contains all nodes, each in the position of its neighbour.
@@ -165,34 +165,34 @@ public struct FaultSpec: Sendable, Hashable {
     }
 
     /// The times of a fault.
-    public enum Rhythm: Sendable, Hashable {
+    package enum Rhythm: Sendable, Hashable {
         /// Once in each interval of this length, at a moment determined by the seed.
         case every(Duration)
         case at([Duration])
     }
 
-    public var kind: Kind
-    public var target: Target
-    public var rhythm: Rhythm
+    package var kind: Kind
+    package var target: Target
+    package var rhythm: Rhythm
     /// The named points of the protocol at which workers are hit, used in turn; nil for any point.
-    public var points: [String?] = [nil]
+    package var points: [String?] = [nil]
     /// The durations of the fault, used in turn. The seed determines the value within each range.
-    public var spans: [ClosedRange<Duration>] = [.seconds(1) ... .seconds(2)]
+    package var spans: [ClosedRange<Duration>] = [.seconds(1) ... .seconds(2)]
     /// The maximum delay of data, which is chosen at random for each piece; or the distance by which a clock jumps.
-    public var extent: Duration = .milliseconds(100)
+    package var extent: Duration = .milliseconds(100)
     /// The kinds of restart, used in turn.
-    public var restarts: [Restart] = [.data]
+    package var restarts: [Restart] = [.data]
     /// The kinds of node lists, used in turn.
-    public var lists: [NodeList] = NodeList.allCases
+    package var lists: [NodeList] = NodeList.allCases
 
-    public init(_ kind: Kind, on target: Target, _ rhythm: Rhythm) {
+    package init(_ kind: Kind, on target: Target, _ rhythm: Rhythm) {
         self.kind = kind
         self.target = target
         self.rhythm = rhythm
     }
 
     /// The name of the fault in verdicts and reports.
-    public var title: String {
+    package var title: String {
         switch target {
         case .worker: "\(kind.rawValue) worker"
         case .node: "\(kind.rawValue) node"

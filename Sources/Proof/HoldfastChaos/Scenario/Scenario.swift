@@ -1,53 +1,53 @@
-public import HoldfastHistory
+package import HoldfastHistory
 
 /// The definition of a chaos run, as a file in `chaos/` declares it.
-public struct Scenario: Sendable, Hashable {
-    public struct Topology: Sendable, Hashable {
+package struct Scenario: Sendable, Hashable {
+    package struct Topology: Sendable, Hashable {
         /// The number of lock nodes, 0 to 9. There is always one store in addition, which is the lock node if there
         /// is no other.
-        public var nodes = 5
+        package var nodes = 5
         /// The number of worker processes, 1 to 32.
-        public var workers = 4
+        package var workers = 4
         /// The number of replicas of the store: 0, or 2 to 8 with three Sentinels.
-        public var replicas: Int = 0
+        package var replicas: Int = 0
         /// The number of shards if the store is a Redis Cluster, 3 to 9; else 0. Each shard has ``replicas``.
-        public var shards: Int = 0
+        package var shards: Int = 0
         /// The number of partitions on the shards. Faults strike the shard of the first one.
-        public var partitions: Int = 1
+        package var partitions: Int = 1
 
-        public init() {}
+        package init() {}
     }
 
-    public struct Budget: Sendable, Hashable {
+    package struct Budget: Sendable, Hashable {
         /// How long work is requested and faults are injected.
-        public var seconds = 20
+        package var seconds = 20
         /// How long the remaining work may take afterwards.
-        public var drain: Duration = .seconds(60)
+        package var drain: Duration = .seconds(60)
         /// The maximum time until locks are granted again after the last fault.
-        public var recovery: Duration = .seconds(10)
+        package var recovery: Duration = .seconds(10)
         /// How long aimed faults may go on after ``seconds``, while an application has places that were not hit.
-        public var coverage: Duration = .zero
+        package var coverage: Duration = .zero
 
-        public init() {}
+        package init() {}
     }
 
     /// The name of the file without its extension.
-    public var name: String
+    package var name: String
     /// A description in one sentence.
-    public var about: String
-    public var topology = Topology()
-    public var workload: Workload
+    package var about: String
+    package var topology = Topology()
+    package var workload: Workload
     /// The user's own programs. With them, ``workload``, ``guarantees`` and ``mutants`` are not used.
     package var application: Application?
-    public var faults: [FaultSpec] = []
-    public var guarantees: [Guarantee] = []
+    package var faults: [FaultSpec] = []
+    package var guarantees: [Guarantee] = []
     /// The events that must happen at least once. Without them, the runs prove nothing.
-    public var sometimes: [Occurrence] = []
-    public var budget = Budget()
+    package var sometimes: [Occurrence] = []
+    package var budget = Budget()
     /// The protections whose absence this scenario detects.
-    public var mutants: [Mutant] = []
+    package var mutants: [Mutant] = []
 
-    public init(name: String, about: String, workload: Workload) {
+    package init(name: String, about: String, workload: Workload) {
         self.name = name
         self.about = about
         self.workload = workload
@@ -55,8 +55,8 @@ public struct Scenario: Sendable, Hashable {
 }
 
 /// The work of the workers.
-public struct Workload: Sendable, Hashable {
-    public enum Kind: String, Sendable, Hashable, Codable, CaseIterable {
+package struct Workload: Sendable, Hashable {
+    package enum Kind: String, Sendable, Hashable, Codable, CaseIterable {
         /// Durable runs of agents that move credits between the accounts of a ledger, and have other effects outside
         /// the ledger.
         case agents
@@ -76,7 +76,7 @@ public struct Workload: Sendable, Hashable {
         case races
 
         /// The guarantees that the history of such work can show.
-        public var guarantees: [Guarantee] {
+        package var guarantees: [Guarantee] {
             switch self {
             case .agents: [.ledger, .runs, .effects, .jobs, .acceptance, .tokens, .tenures, .leases, .liveness]
             case .counter, .election, .readers:
@@ -88,16 +88,16 @@ public struct Workload: Sendable, Hashable {
         }
     }
 
-    public var kind: Kind
+    package var kind: Kind
     /// The TTL of the locks. It is short, so that a pause of some seconds is longer.
-    public var lockTTL: Duration = .seconds(1)
-    public var jobLease: Duration = .seconds(5)
+    package var lockTTL: Duration = .seconds(1)
+    package var jobLease: Duration = .seconds(5)
     /// The number of accounts, counters, elections or records. It is small, so that the workers compete.
-    public var keys = 6
+    package var keys = 6
     /// How many things each worker does at the same time.
-    public var concurrency = 2
+    package var concurrency = 2
     /// The maximum number of waiting jobs.
-    public var backlog = 24
+    package var backlog = 24
     /// Between two increments of a lane.
     var pause: Duration = .zero
     /// Before the names of locks and of registers, on servers that are not the run's own.
@@ -107,7 +107,7 @@ public struct Workload: Sendable, Hashable {
     /// The maximum TTL of the run's lock cluster.
     var maximumTTL: Duration { lockTTL * 2 }
 
-    public init(_ kind: Kind) {
+    package init(_ kind: Kind) {
         self.kind = kind
         // This workload waits most of the time, so that several runs fit on one machine.
         if kind == .leader { pause = .milliseconds(250) }
@@ -115,14 +115,14 @@ public struct Workload: Sendable, Hashable {
 }
 
 /// The guarantees that a scenario can check.
-public enum Guarantee: String, Sendable, Hashable, Codable, CaseIterable {
+package enum Guarantee: String, Sendable, Hashable, Codable, CaseIterable {
     case tokens, tenures, leases, acceptance, updates, ledger, linearizability, jobs, runs, effects, liveness, order
     case serializability, leader, maintenance
     case freeLocks = "free-locks"
 }
 
 /// A protection that is switched off, to test whether the checkers detect its absence.
-public enum Mutant: String, Sendable, Hashable, Codable, CaseIterable {
+package enum Mutant: String, Sendable, Hashable, Codable, CaseIterable {
     /// The resource ignores fencing tokens.
     case fenceOff = "fence-off"
     /// A holder that has lost its lease deletes the lock, even if another client holds it now.

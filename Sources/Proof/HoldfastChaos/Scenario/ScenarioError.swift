@@ -1,10 +1,10 @@
 /// A scenario is not valid, or a run could not be carried out. The description is one sentence.
-public struct ChaosError: Error, Sendable, Hashable, CustomStringConvertible {
+package struct ChaosError: Error, Sendable, Hashable, CustomStringConvertible {
     /// Whether the request was wrong, as opposed to a failure during the run.
-    public var isUsage: Bool
-    public var description: String
+    package var isUsage: Bool
+    package var description: String
 
-    public init(_ description: String, isUsage: Bool = false) {
+    package init(_ description: String, isUsage: Bool = false) {
         self.description = description
         self.isUsage = isUsage
     }

@@ -7,7 +7,7 @@ import HoldfastYAML
 extension Scenario {
     /// Reads a scenario from a file.
     /// - Throws: ``ChaosError`` that names the file, the line and the field.
-    public init(file path: String) throws(ChaosError) { try self.init(file: path, hasRun: false) }
+    package init(file path: String) throws(ChaosError) { try self.init(file: path, hasRun: false) }
 
     /// - Parameter hasRun: Accepts faults that can strike nothing, as earlier releases did, so that their reports open.
     init(file path: String, hasRun: Bool) throws(ChaosError) {
@@ -34,7 +34,7 @@ extension Scenario {
     }
 
     /// The scenarios in a directory, ordered by name.
-    public static func all(in directory: String) throws(ChaosError) -> [Scenario] {
+    package static func all(in directory: String) throws(ChaosError) -> [Scenario] {
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: directory) else {
             throw ChaosError("there is no directory \(directory) with scenarios", isUsage: true)
         }
@@ -46,7 +46,7 @@ extension Scenario {
     }
 
     /// - Parameter file: The name of the file in errors.
-    public init(yaml: String, name: String, file: String) throws(ChaosError) {
+    package init(yaml: String, name: String, file: String) throws(ChaosError) {
         try self.init(yaml: yaml, name: name, file: file, hasRun: false)
     }
 

@@ -4,9 +4,9 @@ import HoldfastRuntime
 /// A client process of `holdfast verify --adapter`. It increments counters under another library's lock, writes the
 /// history, and executes orders at named points. The library runs in a child process, which is stopped and killed
 /// together with the client.
-public struct AdapterClient: Sendable {
+package struct AdapterClient: Sendable {
     /// The environment variable with the adapter's command line.
-    public static let adapterVariable = AdapterProcess.variable
+    package static let adapterVariable = AdapterProcess.variable
 
     /// An adapter that breaks more often than this in a row is no lock that can be judged.
     private static let patience = 5
@@ -22,7 +22,7 @@ public struct AdapterClient: Sendable {
     ///   - directory: The directory of the run.
     ///   - nodes: The URLs under which this client reaches the lock nodes.
     ///   - adapter: The command line of the adapter.
-    public init(name: String, number: Int, directory: String, nodes: [String], adapter: String) {
+    package init(name: String, number: Int, directory: String, nodes: [String], adapter: String) {
         self.name = name
         self.number = number
         self.directory = directory
@@ -32,7 +32,7 @@ public struct AdapterClient: Sendable {
 
     /// Increments counters until the calling task is cancelled.
     /// - Throws: ``ChaosError`` when the adapter fails repeatedly.
-    public func run() async throws {
+    package func run() async throws {
         let settings = try WorkerSettings.load(from: directory)
         let runtime = LiveRuntime()
         // The run begins its faults when this file exists, so it is created only when the adapter is ready.

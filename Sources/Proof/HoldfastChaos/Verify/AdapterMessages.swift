@@ -3,8 +3,8 @@
 ///
 /// There is one request at a time. The adapter answers each with one line that has the same `id`, and ends when its
 /// standard input ends.
-public struct AdapterRequest: Sendable, Hashable, Codable {
-    public enum Operation: String, Sendable, Hashable, Codable {
+package struct AdapterRequest: Sendable, Hashable, Codable {
+    package enum Operation: String, Sendable, Hashable, Codable {
         /// Asks which servers the library needs. It is the only request to its process.
         case describe
         /// The first request. `nodes` and `store` are the URLs of the servers.
@@ -22,27 +22,27 @@ public struct AdapterRequest: Sendable, Hashable, Codable {
         case forget
     }
 
-    public static let version = 1
+    package static let version = 1
 
-    public var id: Int
-    public var op: Operation
+    package var id: Int
+    package var op: Operation
     /// The maximum time for the answer. After it, the adapter is killed.
-    public var deadline: Int64
-    public var version: Int?
-    public var nodes: [String]?
-    public var store: String?
-    public var lock: String?
-    public var ttl: Int64?
-    public var lease: String?
+    package var deadline: Int64
+    package var version: Int?
+    package var nodes: [String]?
+    package var store: String?
+    package var lock: String?
+    package var ttl: Int64?
+    package var lease: String?
     /// acquire: the library itself waits for the lock, at most for this time.
-    public var wait: Int64?
+    package var wait: Int64?
     /// acquire: whether the lock is taken as a reader.
-    public var shared: Bool?
+    package var shared: Bool?
     /// acquire: `lock` is a semaphore of this size.
-    public var permits: Int?
-    public var register: String?
-    public var value: Int64?
-    public var token: Int64?
+    package var permits: Int?
+    package var register: String?
+    package var value: Int64?
+    package var token: Int64?
 
     private enum CodingKeys: String, CodingKey {
         case id, op, nodes, store, lock, lease, shared, permits, register, value, token
@@ -52,7 +52,7 @@ public struct AdapterRequest: Sendable, Hashable, Codable {
         case wait = "wait_ms"
     }
 
-    public init(_ op: Operation) {
+    package init(_ op: Operation) {
         self.op = op
         id = 0
         deadline = 5000
@@ -60,44 +60,44 @@ public struct AdapterRequest: Sendable, Hashable, Codable {
 }
 
 /// The response of an adapter: `ok` or `error`.
-public struct AdapterReply: Sendable, Hashable, Codable {
+package struct AdapterReply: Sendable, Hashable, Codable {
     /// The result of an operation. The comment of each field names the operations that use it.
-    public struct Answer: Sendable, Hashable, Codable {
+    package struct Answer: Sendable, Hashable, Codable {
         /// describe: the number of servers.
-        public var nodes: Int?
+        package var nodes: Int?
         /// describe: `redis` or `postgresql`.
-        public var server: String?
+        package var server: String?
         /// open: the version of the protocol.
-        public var version: Int?
+        package var version: Int?
         /// open: the library's name and version, for reports.
-        public var library: String?
+        package var library: String?
         /// open: whether the library issues fencing tokens and its registers check them.
-        public var tokens: Bool?
+        package var tokens: Bool?
         /// open: whether the library can extend a lease.
-        public var extends: Bool?
+        package var extends: Bool?
         /// open: whether the library has a blocking acquisition.
-        public var waits: Bool?
+        package var waits: Bool?
         /// open: whether readers can share a lock.
-        public var shared: Bool?
+        package var shared: Bool?
         /// open: whether the library has semaphores.
-        public var semaphores: Bool?
+        package var semaphores: Bool?
         /// open: whether a lock lasts as long as its holder's connection, instead of a lease.
-        public var session: Bool?
+        package var session: Bool?
         /// open: the longest lease that the library grants.
-        public var longestLease: Int64?
+        package var longestLease: Int64?
         /// open: the shortest lease that the library grants. A fixed lease is both the shortest and the longest.
-        public var shortestLease: Int64?
+        package var shortestLease: Int64?
         /// open: whether two acquisitions in one process exclude each other, as those of two processes do.
-        public var localRivals: Bool?
+        package var localRivals: Bool?
         /// acquire: the value that identifies the lease in the release.
-        public var lease: String?
+        package var lease: String?
         /// acquire: the fencing token, if there is one.
-        public var token: Int64?
+        package var token: Int64?
         /// acquire: the time until which the holder may rely on the lease, by CLOCK_BOOTTIME. If it is missing, the
         /// lease is valid for `ttl_ms` from the request.
-        public var until: Int64?
+        package var until: Int64?
         /// read: the value; null before the first write.
-        public var value: Int64?
+        package var value: Int64?
 
         private enum CodingKeys: String, CodingKey {
             case nodes, server, library, tokens, extends, waits, shared, semaphores, session, lease, token, value
@@ -108,11 +108,11 @@ public struct AdapterReply: Sendable, Hashable, Codable {
             case until = "until_ns"
         }
 
-        public init() {}
+        package init() {}
     }
 
-    public struct Failure: Error, Sendable, Hashable, Codable, CustomStringConvertible {
-        public enum Kind: String, Sendable, Hashable, Codable {
+    package struct Failure: Error, Sendable, Hashable, Codable, CustomStringConvertible {
+        package enum Kind: String, Sendable, Hashable, Codable {
             /// Another client holds the lock.
             case held
             /// Servers did not answer. It is unknown whether the operation happened.
@@ -127,22 +127,22 @@ public struct AdapterReply: Sendable, Hashable, Codable {
             case failed
         }
 
-        public var kind: Kind
-        public var message: String
+        package var kind: Kind
+        package var message: String
 
-        public init(_ kind: Kind, _ message: String) {
+        package init(_ kind: Kind, _ message: String) {
             self.kind = kind
             self.message = message
         }
 
-        public var description: String { "\(kind.rawValue): \(message)" }
+        package var description: String { "\(kind.rawValue): \(message)" }
     }
 
-    public var id: Int
-    public var ok: Answer?
-    public var error: Failure?
+    package var id: Int
+    package var ok: Answer?
+    package var error: Failure?
 
-    public init(id: Int, ok: Answer? = nil, error: Failure? = nil) {
+    package init(id: Int, ok: Answer? = nil, error: Failure? = nil) {
         self.id = id
         self.ok = ok
         self.error = error

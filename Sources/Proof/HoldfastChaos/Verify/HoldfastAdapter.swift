@@ -2,11 +2,11 @@ import Foundation
 import HoldfastLocks
 import HoldfastRedis
 import HoldfastResources
-public import HoldfastRuntime
+package import HoldfastRuntime
 
 /// Holdfast's own locks and fenced registers behind the adapter protocol, so that they can be tested like any other
 /// library.
-public actor HoldfastAdapter {
+package actor HoldfastAdapter {
     private struct Open {
         var locks: LockCluster
         var store: RedisClient
@@ -23,13 +23,13 @@ public actor HoldfastAdapter {
     private var grants: [String: Grant] = [:]
 
     /// - Parameter isOneServer: Whether the first node is used as a store that is its own lock node.
-    public init(isOneServer: Bool = false, runtime: any Runtime = LiveRuntime()) {
+    package init(isOneServer: Bool = false, runtime: any Runtime = LiveRuntime()) {
         self.isOneServer = isOneServer
         self.runtime = runtime
     }
 
     /// The response to one line, without its line feed.
-    public func answer(_ line: String) async -> String {
+    package func answer(_ line: String) async -> String {
         let reply: AdapterReply
         do {
             let request = try JSONDecoder().decode(AdapterRequest.self, from: Data(line.utf8))
@@ -55,7 +55,7 @@ public actor HoldfastAdapter {
         }
     }
 
-    public func close() async {
+    package func close() async {
         await open?.locks.close()
         await open?.store.close()
         open = nil

@@ -1,9 +1,9 @@
 import Foundation
-public import HoldfastRedis
+package import HoldfastRedis
 
 /// A reason why a server may not be a lock node that can be tested, as one sentence.
-public struct ServerSuspicion: Sendable, Hashable, CustomStringConvertible {
-    public enum Kind: Sendable, Hashable {
+package struct ServerSuspicion: Sendable, Hashable, CustomStringConvertible {
+    package enum Kind: Sendable, Hashable {
         case silent
         /// The server is a member of a Redis Cluster, or a sentinel.
         case mode
@@ -14,25 +14,25 @@ public struct ServerSuspicion: Sendable, Hashable, CustomStringConvertible {
         case foreignData
     }
 
-    public var kind: Kind
+    package var kind: Kind
     /// The server's position in the list, from 1.
-    public var node: Int
-    public var sentence: String
+    package var node: Int
+    package var sentence: String
 
-    public var description: String { "node-\(node): \(sentence)" }
+    package var description: String { "node-\(node): \(sentence)" }
 
     /// The result of the examination.
-    public struct Report: Sendable, Hashable {
-        public var suspicions: [ServerSuspicion] = []
+    package struct Report: Sendable, Hashable {
+        package var suspicions: [ServerSuspicion] = []
         /// The number of servers that answered.
-        public var reachable = 0
+        package var reachable = 0
     }
 
     /// Keys that are looked at, so that a large database is not read through.
     private static let sample = 2000
 
     /// Reads the identity and the keys of each server. It changes nothing.
-    public static func examine(_ servers: [RedisConfiguration], transport: any ByteTransport) async -> Report {
+    package static func examine(_ servers: [RedisConfiguration], transport: any ByteTransport) async -> Report {
         var report = Report()
         var seen: [String: Int] = [:]
         for (index, server) in servers.enumerated() {

@@ -1,17 +1,17 @@
-public import HoldfastRedis
+package import HoldfastRedis
 
 /// The reasons against using a server as the store for the values of a verification.
 ///
 /// Existing data is not such a reason: a verification uses only its own keys there, and deletes them.
-public struct StoreExamination: Sendable, Hashable {
+package struct StoreExamination: Sendable, Hashable {
     /// The reason why the server does not answer; nil if it answers.
-    public var silence: String?
-    public var version = ""
+    package var silence: String?
+    package var version = ""
     /// The reasons, each as one sentence.
-    public var doubts: [String] = []
+    package var doubts: [String] = []
 
     /// Reads the identity and the eviction policy of the server. It changes nothing.
-    public static func of(_ server: RedisConfiguration, transport: any ByteTransport) async -> StoreExamination {
+    package static func of(_ server: RedisConfiguration, transport: any ByteTransport) async -> StoreExamination {
         let client = RedisClient(server, transport: transport)
         var examination = StoreExamination()
         do throws(RedisError) {

@@ -1,27 +1,27 @@
 import Foundation
 import HoldfastHistory
 import HoldfastJobs
-public import HoldfastLocks
-public import HoldfastRedis
-public import HoldfastRuntime
+package import HoldfastLocks
+package import HoldfastRedis
+package import HoldfastRuntime
 
 /// Tests an existing store while its owner fails it over: jobs, runs and fenced writes go on all the time, and the
 /// history is judged. Nothing is done to the servers.
 ///
 /// All keys begin with `rq:verify-` and a random part, and are deleted at the end. The key of the commit barrier stays.
-public struct StoreVerification: Sendable {
+package struct StoreVerification: Sendable {
     /// How long the load lasts.
-    public var seconds: Int = 60
+    package var seconds: Int = 60
     /// The most operations per second, of jobs, runs and fenced writes together.
-    public var rate: Int = 100
+    package var rate: Int = 100
     /// The lock nodes for the witness; nil to test without one.
-    public var locks: LockCluster?
+    package var locks: LockCluster?
 
     private let store: RedisConfiguration
     private let transport: any ByteTransport
     private let runtime: any Runtime
 
-    public init(
+    package init(
         _ store: RedisConfiguration, transport: any ByteTransport = NIOTransport(), runtime: any Runtime = LiveRuntime()
     ) {
         self.store = store
@@ -31,7 +31,7 @@ public struct StoreVerification: Sendable {
 
     /// - Parameter onFailover: Called with the new server whenever one has taken over.
     /// - Throws: If the store does not answer at the start, or for a minute.
-    public func run(onFailover: @escaping @Sendable (String) -> Void = { _ in }) async throws -> ChaosRun.Outcome {
+    package func run(onFailover: @escaping @Sendable (String) -> Void = { _ in }) async throws -> ChaosRun.Outcome {
         let name: String = "verify-" + runtime.randomHex(bytes: 6)
         let directory: String = FileManager.default.temporaryDirectory.path + "/holdfast-" + name
         defer { try? FileManager.default.removeItem(atPath: directory) }

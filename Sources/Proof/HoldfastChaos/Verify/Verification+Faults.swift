@@ -1,6 +1,6 @@
 extension Verification {
     /// A fault of the clients or their connections, which needs no control over the nodes.
-    public enum Fault: String, Sendable, Hashable, CaseIterable {
+    package enum Fault: String, Sendable, Hashable, CaseIterable {
         case pause
         case kill
         case dropRequests = "drop-requests"

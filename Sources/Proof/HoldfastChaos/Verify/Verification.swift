@@ -1,8 +1,8 @@
 import Foundation
 import HoldfastCluster
 import HoldfastHistory
-public import HoldfastRedis
-public import HoldfastRuntime
+package import HoldfastRedis
+package import HoldfastRuntime
 
 /// Tests lock nodes and the lock library that uses them. A ``LockSearch`` disturbs each command of each operation. Then
 /// clients are killed, paused and cut off from the nodes at random, and the recorded history is judged. Nodes that are
@@ -10,11 +10,11 @@ public import HoldfastRuntime
 ///
 /// The lock names on the nodes begin with `holdfast-verify/`. On a given store, the test writes a few values whose
 /// names begin with `holdfast-verify-`, and deletes them at the end.
-public struct Verification: Sendable {
-    public struct Options: Sendable {
+package struct Verification: Sendable {
+    package struct Options: Sendable {
         /// The URLs of the lock nodes. Faults are injected by links in front of the nodes. For TLS and socket files,
         /// tunnels are added.
-        public var nodes: [String]
+        package var nodes: [String]
         /// The servers to start in place of ``nodes``.
         package var newNodes: NodeRequest?
         /// Whether all given nodes work.
@@ -22,25 +22,25 @@ public struct Verification: Sendable {
         /// The findings that do not fail the test.
         package var accepted: [FindingName] = []
         /// Whether the test may pass although some scenes were not decided.
-        public var acceptsPartial: Bool = false
+        package var acceptsPartial: Bool = false
         /// The URL of the store for the counters; nil to start one for the run.
-        public var store: String?
-        public var clients = 4
+        package var store: String?
+        package var clients = 4
         /// The length of the random faults. The search begins no optional scene after as many seconds.
-        public var seconds = 20
-        public var seed: UInt64 = 1
+        package var seconds = 20
+        package var seed: UInt64 = 1
         /// The maximum number of increments per second, over all clients.
-        public var rate = 100
+        package var rate = 100
         /// The faults of the clients and their connections. Those that the lock cannot meet are left out.
-        public var faults: [Fault] = Fault.allCases
+        package var faults: [Fault] = Fault.allCases
         /// The command line of an adapter for another lock library; nil to test Holdfast's locks. It may contain a
         /// password, so it is never passed as a program's argument and is in no report.
-        public var adapter: String?
+        package var adapter: String?
         /// The TLS provider for `rediss://` servers.
-        public var tls: NIOTransport.TLSProvider?
-        public var program: String
+        package var tls: NIOTransport.TLSProvider?
+        package var program: String
 
-        public init(nodes: [String], program: String) {
+        package init(nodes: [String], program: String) {
             self.nodes = nodes
             self.program = program
         }
@@ -53,7 +53,7 @@ public struct Verification: Sendable {
     let runtime: any Runtime
     private let watch: @Sendable (ChaosSnapshot) -> Void
 
-    public init(
+    package init(
         _ options: Options, runtime: any Runtime = LiveRuntime(),
         watch: @escaping @Sendable (ChaosSnapshot) -> Void = { _ in }
     ) {
@@ -65,7 +65,7 @@ public struct Verification: Sendable {
     /// Runs the test. No process is left running, even after an error.
     /// - Throws: ``ChaosError`` or another error when the test could not be run, such as `LockError` when the servers
     ///   are not lock nodes.
-    public func run() async throws -> ChaosRun.Outcome {
+    package func run() async throws -> ChaosRun.Outcome {
         let directory = FileManager.default.temporaryDirectory.path + "/holdfast-verify-" + runtime.randomHex(bytes: 6)
         defer { try? FileManager.default.removeItem(atPath: directory) }
         try FileManager.default.createDirectory(

@@ -7,9 +7,9 @@ import Logging
 
 /// A worker process of a chaos run. It does its part of the work, writes a history, and executes orders at named
 /// points.
-public struct ChaosWorker: Sendable {
+package struct ChaosWorker: Sendable {
     /// The environment variable with the URLs of the lock nodes, separated by commas.
-    public static let nodesVariable = "HOLDFAST_CHAOS_NODES"
+    package static let nodesVariable = "HOLDFAST_CHAOS_NODES"
 
     private let name: String
     private let number: Int
@@ -24,7 +24,7 @@ public struct ChaosWorker: Sendable {
     ///   - directory: The directory of the run, with `worker.json`, `history` and `orders`.
     ///   - nodes: The URLs under which this worker reaches the lock nodes.
     ///   - patience: How long to wait for a majority of the nodes, because some may be down when the worker starts.
-    public init(
+    package init(
         name: String, number: Int, directory: String, nodes: [String], program: String,
         patience: Duration = .seconds(60)
     ) {
@@ -37,7 +37,7 @@ public struct ChaosWorker: Sendable {
     }
 
     /// Works until the calling task is cancelled. Running jobs are then given back.
-    public func run() async throws {
+    package func run() async throws {
         let settings = try WorkerSettings.load(from: directory)
         let runtime = ChaosRuntime(orders: ChaosOrders(directory: "\(directory)/orders"), process: name)
         let history = try HistoryWriter(

@@ -1,15 +1,15 @@
-public import Foundation
+package import Foundation
 import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
 
 /// The program that workers run for some jobs. It has the job's effect, and executes orders at named points. Faults
 /// address it by its worker's name.
-public struct JobProgram: Sendable {
+package struct JobProgram: Sendable {
     private let directory: String
 
     /// - Parameter directory: The directory of the run.
-    public init(directory: String) { self.directory = directory }
+    package init(directory: String) { self.directory = directory }
 
     /// The command line that runs it.
     /// - Parameter program: Has the command `chaos program`.
@@ -23,7 +23,7 @@ public struct JobProgram: Sendable {
     /// - Parameter input: The data from the worker on standard input.
     /// - Returns: The result for the worker, to be written to standard output.
     /// - Throws: ``ChaosError`` when no worker started this program, or an error of the store.
-    public func run(_ input: Data) async throws -> String {
+    package func run(_ input: Data) async throws -> String {
         func variable(_ name: String) throws(ChaosError) -> String {
             guard let value = Environment.variable(name) else { throw ChaosError("\(name) is missing") }
             return value

@@ -2,10 +2,10 @@
 /// a larger token came from a holder whose lease had ended.
 ///
 /// Complexity: O(n) for n records.
-public enum AcceptanceCheck {
-    public static let guarantee = "no stale write is accepted"
+package enum AcceptanceCheck {
+    package static let guarantee = "no stale write is accepted"
 
-    public static func judge(_ history: History) -> Judgement {
+    package static func judge(_ history: History) -> Judgement {
         var judgement = Judgement(guarantee)
         var largest: [String: HistoryEvent] = [:]
         var (accepted, stale) = (0, 0)

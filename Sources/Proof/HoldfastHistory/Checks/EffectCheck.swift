@@ -2,10 +2,10 @@
 /// another place, and so under another key. It is for workloads whose runs want each tool's effect once.
 ///
 /// Complexity: O(n log n) for n events.
-public enum EffectCheck {
-    public static let guarantee: String = "no run uses a tool twice without a question"
+package enum EffectCheck {
+    package static let guarantee: String = "no run uses a tool twice without a question"
 
-    public static func judge(_ history: History) -> Judgement {
+    package static func judge(_ history: History) -> Judgement {
         var judgement: Judgement = Judgement(guarantee)
         let effects: [HistoryEvent] = history.witnessed(HistoryFunction.effect)
         // The person's own record counts, because the store may have forgotten the answer.

@@ -4,12 +4,12 @@
 /// A job counts if its enqueueing was acknowledged. Its state after the run comes from the queue's registries, not from
 /// the workers' reports. A job that is in no registry is lost, even if it took effect. A job may be executed several
 /// times, for example after the death of its worker; such executions are counted. Complexity: O(n log n) for n events.
-public enum JobCheck {
-    public static let guarantee = "no job is lost or has its effect twice"
+package enum JobCheck {
+    package static let guarantee = "no job is lost or has its effect twice"
 
     /// - Parameter isDrained: Whether the queue was reported empty at the end. A job that still waits then would wait
     ///   for ever.
-    public static func judge(_ history: History, isDrained: Bool = true) -> Judgement {
+    package static func judge(_ history: History, isDrained: Bool = true) -> Judgement {
         var judgement = Judgement(guarantee)
         let given = history.operations(HistoryFunction.enqueue).filter { $0.outcome == .ok }
         let runs = Dictionary(grouping: history.operations(HistoryFunction.run), by: \.key)

@@ -1,9 +1,9 @@
 import HoldfastRuntime
 
 /// Measures how long the jobs of killed workers waited until they ran again.
-public enum JobRecovery {
+package enum JobRecovery {
     /// The time from each worker's death until each of its jobs ran again, shortest first. Complexity: O(n log n).
-    public static func times(in history: History) -> [Duration] {
+    package static func times(in history: History) -> [Duration] {
         var running: [String: Set<String>] = [:]
         var orphans: [String: Int64] = [:]
         var times: [Duration] = []

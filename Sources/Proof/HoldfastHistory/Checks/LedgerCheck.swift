@@ -3,11 +3,11 @@
 ///
 /// The check does not rely on the workers' reports. Sums wrap around on overflow, so that a damaged ledger is reported
 /// and does not crash the program. Complexity: O(n) for n transfers and entries.
-public struct LedgerCheck {
-    public static let guarantee = "the ledger conserves money and applies each transfer once"
+package struct LedgerCheck {
+    package static let guarantee = "the ledger conserves money and applies each transfer once"
 
     /// - Parameter isDrained: Whether all requested transfers had enough time. A missing transfer then counts as lost.
-    public static func judge(_ history: History, isDrained: Bool = true) -> Judgement {
+    package static func judge(_ history: History, isDrained: Bool = true) -> Judgement {
         var check = LedgerCheck(history)
         if check.initial.isEmpty || check.balances.isEmpty {
             check.judgement.doubt("the ledger was not read before and after the run")

@@ -4,12 +4,12 @@ import HoldfastRuntime
 /// Every request gets an answer in time, a grant or a refusal, even during faults.
 ///
 /// Complexity: O(n log n) for n acquisitions.
-public enum LivenessCheck {
-    public static let guarantee = "locks are granted after the last fault"
+package enum LivenessCheck {
+    package static let guarantee = "locks are granted after the last fault"
 
     /// - Parameter limit: The maximum time until a grant, from the healing or from the first request after it. It is
     ///   also the maximum time for an answer, in addition to the time that the request was allowed to wait.
-    public static func judge(_ history: History, within limit: Duration) -> Judgement {
+    package static func judge(_ history: History, within limit: Duration) -> Judgement {
         var judgement = Judgement(guarantee)
         checkGrants(history, limit, &judgement)
         checkAnswers(history, limit, &judgement)

@@ -4,12 +4,12 @@ import HoldfastRuntime
 /// nodes or of the holder itself, never because other clients compete for the lock.
 ///
 /// Complexity: O(n log n + l f) for n operations, l losses and f faults.
-public enum LossCheck {
-    public static let guarantee = "no lease is lost without a fault"
+package enum LossCheck {
+    package static let guarantee = "no lease is lost without a fault"
 
     /// - Parameter aftermath: How long after a fault a loss can still be its consequence. It must be longer than a
     ///   lease.
-    public static func judge(_ history: History, aftermath: Duration) -> Judgement {
+    package static func judge(_ history: History, aftermath: Duration) -> Judgement {
         var judgement = Judgement(guarantee)
         let clients = Set(history.operations.compactMap(\.client))
         let losses = history.operations(HistoryFunction.release).filter { $0.outcome == .fail }

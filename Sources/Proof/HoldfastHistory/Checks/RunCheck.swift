@@ -3,19 +3,19 @@
 ///
 /// A run counts if its start was acknowledged. Effects that outside systems saw are compared with the run's journal.
 /// Complexity: O(n log n) for n events.
-public enum RunCheck {
-    public static let guarantee = "every run of an agent ends, with each effect once"
+package enum RunCheck {
+    package static let guarantee = "every run of an agent ends, with each effect once"
 
     /// The kinds of ``HistoryFunction/entry`` that this check uses.
-    public static let answered = "answered"
-    public static let approved = "approved"
-    public static let finished = "finished"
+    package static let answered = "answered"
+    package static let approved = "approved"
+    package static let finished = "finished"
     /// The kinds that ``Occurrence`` counts.
     package static let conflicted: String = "conflicted"
     package static let awaitedWrite: String = "awaited a write"
 
     /// - Parameter isDrained: Whether all runs were reported as ended. A run that has not ended then never will.
-    public static func judge(_ history: History, isDrained: Bool = true) -> Judgement {
+    package static func judge(_ history: History, isDrained: Bool = true) -> Judgement {
         var judgement = Judgement(guarantee)
         func witnessed(_ f: String) -> [String: [HistoryEvent]] {
             Dictionary(grouping: history.witnessed(f)) { $0.value[0].text ?? "" }

@@ -3,10 +3,10 @@
 ///
 /// A stale read without a cycle is a violation too. Some serial order explains it, but not the one in which the changes
 /// took effect. Complexity: O(n log n) for n changes, and as much again for each stale read.
-public enum SerializabilityCheck {
-    public static let guarantee: String = "no write rests on a stale read"
+package enum SerializabilityCheck {
+    package static let guarantee: String = "no write rests on a stale read"
 
-    public static func judge(_ history: History) -> Judgement {
+    package static func judge(_ history: History) -> Judgement {
         var judgement: Judgement = Judgement(guarantee)
         let events: [HistoryEvent] = history.witnessed(HistoryFunction.change)
         let changes: [RecordChange] = events.map { RecordChange($0.value) }

@@ -10,11 +10,11 @@
 /// without a recorded end is therefore counted and not judged.
 ///
 /// Each lock needs one sorted pass. Complexity: O(n log n) for n acquisitions, renewals and releases.
-public enum TenureCheck {
-    public static let guarantee = "tenures do not overlap"
+package enum TenureCheck {
+    package static let guarantee = "tenures do not overlap"
 
     /// - Parameter isPromised: Whether overlaps are violations. If false, they are only counted.
-    public static func judge(_ history: History, isPromised: Bool = true) -> Judgement {
+    package static func judge(_ history: History, isPromised: Bool = true) -> Judgement {
         var judgement = Judgement(guarantee)
         let all = tenures(in: history)
         let deaths = deaths(in: history)

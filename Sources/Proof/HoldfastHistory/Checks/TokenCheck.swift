@@ -2,10 +2,10 @@
 /// another client's acquisition has returned must get a larger token. Readers may share a token.
 ///
 /// Each lock needs one sorted pass. Complexity: O(n log n) for n acquisitions.
-public enum TokenCheck {
-    public static let guarantee = "tokens are unique and grow"
+package enum TokenCheck {
+    package static let guarantee = "tokens are unique and grow"
 
-    public static func judge(_ history: History) -> Judgement {
+    package static func judge(_ history: History) -> Judgement {
         var judgement = Judgement(guarantee)
         var byLock: [String: [HistoryOperation]] = [:]
         for operation in history.operations(HistoryFunction.acquire)

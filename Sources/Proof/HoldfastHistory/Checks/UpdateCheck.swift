@@ -2,10 +2,10 @@
 /// increment must produce a different value, and the final value must include all of them.
 ///
 /// Complexity: O(n log n) for n increments.
-public enum UpdateCheck {
-    public static let guarantee = "no update is lost"
+package enum UpdateCheck {
+    package static let guarantee = "no update is lost"
 
-    public static func judge(_ history: History) -> Judgement {
+    package static func judge(_ history: History) -> Judgement {
         var judgement = Judgement(guarantee)
         let byCounter = Dictionary(grouping: history.operations(HistoryFunction.increment), by: \.key)
         let finals = history.witnessed(HistoryFunction.final)

@@ -2,13 +2,13 @@ import Foundation
 import HoldfastRuntime
 
 /// The history of a run: all events in order of time, and the operations that they describe.
-public struct History: Sendable, Hashable {
+package struct History: Sendable, Hashable {
     /// The events, numbered from 0. Their times are relative to the first event.
-    public let events: [HistoryEvent]
+    package let events: [HistoryEvent]
     /// The operations, ordered by their beginnings.
-    public let operations: [HistoryOperation]
+    package let operations: [HistoryOperation]
     /// The faults, ordered by their beginnings.
-    public let faults: [HistoryFault]
+    package let faults: [HistoryFault]
 
     /// Times in nanoseconds: 73 years in both directions, so that their differences are numbers too.
     private static let times: ClosedRange<Int64> = -1 << 61...1 << 61
@@ -17,7 +17,7 @@ public struct History: Sendable, Hashable {
     ///
     /// - Throws: ``HistoryError`` when a client does two things at once, or ends an operation that it did not begin,
     ///   and for a time that is no count of nanoseconds.
-    public init(_ events: [HistoryEvent]) throws(HistoryError) {
+    package init(_ events: [HistoryEvent]) throws(HistoryError) {
         if let event = events.first(where: { !Self.times.contains($0.time) }) {
             throw HistoryError("the time \(event.time) of an event '\(event.f)' is more than 73 years in nanoseconds")
         }
@@ -39,7 +39,7 @@ public struct History: Sendable, Hashable {
 
     /// Reads a merged history, or several histories of one run: an event a line, or a JSON array of events.
     /// - Throws: ``HistoryError``.
-    public init(file path: String) throws(HistoryError) {
+    package init(file path: String) throws(HistoryError) {
         guard let data = FileManager.default.contents(atPath: path) else {
             throw HistoryError("cannot read \(path)")
         }
@@ -49,7 +49,7 @@ public struct History: Sendable, Hashable {
     }
 
     /// Writes the events to a file, one per line.
-    public func write(to path: String) throws(HistoryError) {
+    package func write(to path: String) throws(HistoryError) {
         let data: Data = try encoded()
         do { try data.write(to: URL(fileURLWithPath: path)) } catch {
             throw HistoryError("cannot write \(path): \(error)")
@@ -66,13 +66,13 @@ public struct History: Sendable, Hashable {
     }
 
     /// The operations of one function.
-    public func operations(_ f: String) -> [HistoryOperation] { operations.filter { $0.f == f } }
+    package func operations(_ f: String) -> [HistoryOperation] { operations.filter { $0.f == f } }
 
     /// The events of one function that witnesses recorded.
-    public func witnessed(_ f: String) -> [HistoryEvent] { events.filter { $0.process == .witness && $0.f == f } }
+    package func witnessed(_ f: String) -> [HistoryEvent] { events.filter { $0.process == .witness && $0.f == f } }
 
     /// The time of the last event.
-    public var end: Int64 { events.last?.time ?? 0 }
+    package var end: Int64 { events.last?.time ?? 0 }
 
     /// When the last fault ended; 0 if there was none.
     var healed: Int64 { faults.map { max($0.began, $0.ended ?? $0.began) }.max() ?? 0 }

@@ -1,6 +1,6 @@
 /// A history cannot be written, read or trusted. The description is one sentence.
-public struct HistoryError: Error, Sendable, Hashable, CustomStringConvertible {
-    public var description: String
+package struct HistoryError: Error, Sendable, Hashable, CustomStringConvertible {
+    package var description: String
 
-    public init(_ description: String) { self.description = description }
+    package init(_ description: String) { self.description = description }
 }

@@ -3,9 +3,9 @@
 ///
 /// The key is the first part of `value`, as in `jepsen.independent`: `[lock, token]`, `[register, value]`, `[job,
 /// attempt]`. Some fields are Holdfast's own; other tools ignore them.
-public struct HistoryEvent: Sendable, Hashable, Codable {
+package struct HistoryEvent: Sendable, Hashable, Codable {
     /// The kind of an event.
-    public enum Kind: String, Sendable, Hashable, Codable {
+    package enum Kind: String, Sendable, Hashable, Codable {
         /// The operation begins.
         case invoke
         /// The operation has happened.
@@ -18,27 +18,27 @@ public struct HistoryEvent: Sendable, Hashable, Codable {
     }
 
     /// The number of the event in its history, from 0.
-    public var index: Int
+    package var index: Int
     /// The time in nanoseconds, on a clock that all processes of the machine share and that also counts suspension. In
     /// a merged history it is relative to the first event.
-    public var time: Int64
-    public var process: HistoryProcess
-    public var type: Kind
+    package var time: Int64
+    package var process: HistoryProcess
+    package var type: Kind
     /// The operation's function: see ``HistoryFunction``.
-    public var f: String
-    public var value: HistoryValue
+    package var f: String
+    package var value: HistoryValue
     /// The reason why the operation failed, or why its result is unknown.
-    public var error: String?
+    package var error: String?
     /// The token that was acquired, or that was sent to a resource.
-    public var token: Int64?
+    package var token: Int64?
     /// The time until which the holder may rely on its lease, on the same clock as `time`.
-    public var until: Int64?
+    package var until: Int64?
     /// The number of message rounds of an acquisition.
-    public var rounds: Int?
+    package var rounds: Int?
     /// The name of the operating system's process, as faults use it.
-    public var client: String?
+    package var client: String?
 
-    public init(
+    package init(
         index: Int = 0, time: Int64, process: HistoryProcess, type: Kind, f: String, value: HistoryValue = .null,
         error: String? = nil, token: Int64? = nil, until: Int64? = nil, rounds: Int? = nil,
         client: String? = nil
@@ -58,7 +58,7 @@ public struct HistoryEvent: Sendable, Hashable, Codable {
 }
 
 extension HistoryEvent {
-    public init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         // A history numbers its events itself, so other recorders need not.
         index = try fields.decodeIfPresent(Int.self, forKey: .index) ?? 0
@@ -83,14 +83,14 @@ extension HistoryEvent {
 
 /// The author of an event. A client does one thing at a time. It does nothing more after an operation whose result is
 /// unknown.
-public enum HistoryProcess: Sendable, Hashable, Codable {
+package enum HistoryProcess: Sendable, Hashable, Codable {
     case client(Int)
     /// The process that injects faults.
     case nemesis
     /// A record of the resource itself, read after the run. If it contradicts the clients, the record counts.
     case witness
 
-    public init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         if let number = try? container.decode(Int.self) {
             self = .client(number)
@@ -105,7 +105,7 @@ public enum HistoryProcess: Sendable, Hashable, Codable {
         }
     }
 
-    public func encode(to encoder: any Encoder) throws {
+    package func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         switch self {
         case .client(let number): try container.encode(number)

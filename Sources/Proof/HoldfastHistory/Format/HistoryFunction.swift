@@ -1,83 +1,83 @@
 /// The operations that the checkers know, with the format of their `value`.
-public enum HistoryFunction {
+package enum HistoryFunction {
     // MARK: Locks
 
     /// An acquisition: `[lock, null]`; ok: `[lock, token]`, with `until`. Readers share a lock and a token, so their
     /// acquisitions, renewals and releases have the value `[lock, token, reader]`, where `reader` is a different text
     /// for each.
-    public static let acquire = "acquire"
+    package static let acquire = "acquire"
     /// A client begins to try for a lock: `[lock, maximum milliseconds]`; ok: the lock is granted; fail: the client
     /// gives up. This event is written at the beginning, whereas an acquisition is written when it has ended.
-    public static let seek = "seek"
+    package static let seek = "seek"
     /// A renewal: `[lock, token]`, with `until`.
-    public static let renew = "renew"
+    package static let renew = "renew"
     /// A release: `[lock, token]`; fail: the lease was lost before.
-    public static let release = "release"
+    package static let release = "release"
 
     // MARK: Registers and counters behind a fence, each with `token`
 
     /// A read: `[register, null]`; ok: `[register, value]`, with null before the first write.
-    public static let read = "read"
+    package static let read = "read"
     /// Like `read`, but it also raises the fence to the token.
-    public static let raise = "raise"
+    package static let raise = "raise"
     /// A write: `[register, value]`; fail with an error that begins with `stale`: the fence refused the write.
-    public static let write = "write"
+    package static let write = "write"
     /// An increment: `[counter, null]`; ok: `[counter, new value]`.
-    public static let increment = "increment"
+    package static let increment = "increment"
 
     // MARK: Ledger
 
     /// A requested transfer: `[idempotency key, from, to, amount]`.
-    public static let transfer = "transfer"
+    package static let transfer = "transfer"
 
     // MARK: Jobs
 
     /// An enqueued job: `[job]`; ok: the job is acknowledged and must not be lost.
-    public static let enqueue = "enqueue"
+    package static let enqueue = "enqueue"
     /// One execution of a job: `[job, attempt]`.
-    public static let run = "run"
+    package static let run = "run"
 
     // MARK: Runs of agents
 
     /// The start of an agent's run: `[run, number of calls with effects that outside systems see]`; ok: the run is
     /// acknowledged and must end.
-    public static let start = "start"
+    package static let start = "start"
 
     // MARK: What witnesses saw
 
     /// An account before the run: `[account, credits]`.
-    public static let opening = "opening"
+    package static let opening = "opening"
     /// An account after the run: `[account, credits]`.
-    public static let balance = "balance"
+    package static let balance = "balance"
     /// An entry of the ledger's journal, in its order: `[idempotency key, from, to, amount, from's token, to's token,
     /// from's balance, to's balance]`.
-    public static let journal = "journal"
+    package static let journal = "journal"
     /// A write that the resource accepted, in its order: `[resource, token]`.
-    public static let accepted = "accepted"
+    package static let accepted = "accepted"
     /// A stale attempt that the resource refused: `[resource, token, fence]`.
-    public static let refused = "refused"
+    package static let refused = "refused"
     /// A change of records, in the order of the resource: `[id, [[record, version that was read], …], [written record,
     /// …]]`. A version is the id of the change that wrote it, or `initial`.
-    public static let change: String = "change"
+    package static let change: String = "change"
     /// A counter after the run: `[counter, value]`.
-    public static let final = "final"
+    package static let final = "final"
     /// An effect of a job, once for each time that it happened: `[job]`. For a call of an agent's run: `[run, place,
     /// tool]`.
-    public static let effect = "effect"
+    package static let effect = "effect"
     /// A place where a job is registered after the run, such as `finished` or `started`: `[job, place]`.
-    public static let registered = "registered"
+    package static let registered = "registered"
 
     /// All registries of the queue were read after the run, so a job without a place is in none of them: `[queue]`.
-    public static let surveyed = "surveyed"
+    package static let surveyed = "surveyed"
 
     /// The status of an agent's run after the test: `[run, status]`.
-    public static let status = "status"
+    package static let status = "status"
     /// An entry of an agent's journal: `[run, number, kind, subject]`.
-    public static let entry = "entry"
+    package static let entry = "entry"
     /// A person was asked about a call, found no effect, and allowed it: `[run, tool]`.
-    public static let allowed: String = "allowed"
+    package static let allowed: String = "allowed"
     /// A person was asked about a call, and found that its effect had happened: `[run, tool]`.
-    public static let settled: String = "settled"
+    package static let settled: String = "settled"
 
     // MARK: What witnesses saw of a user's application
 
@@ -103,18 +103,18 @@ public enum HistoryFunction {
     // MARK: What an operator saw
 
     /// The doctor's answer before a step of maintenance: `[step, milliseconds waited]`; with an error if it objects.
-    public static let doctor: String = "doctor"
+    package static let doctor: String = "doctor"
     /// A move has ended: `[client with the old list of nodes, …]`; with an error if it has failed.
-    public static let moved: String = "moved"
+    package static let moved: String = "moved"
 
     // MARK: What was done to the system
 
     /// A fault begins, or happens in one moment: `[number, kind, target, detail]`.
-    public static let fault = "fault"
+    package static let fault = "fault"
     /// The fault with this number is over: `[number]`.
-    public static let heal = "heal"
+    package static let heal = "heal"
     /// An outside observation confirms the fault: `[number, observation]`.
-    public static let confirm = "confirm"
+    package static let confirm = "confirm"
     /// A planned fault could not be injected: `[number, kind, target, reason]`.
-    public static let skip = "skip"
+    package static let skip = "skip"
 }

@@ -1,11 +1,11 @@
-public import Foundation
+package import Foundation
 import HoldfastJSON
 import HoldfastRuntime
 
 /// Encodes and decodes events as lines of JSON.
-public enum HistoryLine {
+package enum HistoryLine {
     /// Encodes an event as one line with its line feed. The keys are sorted, so that equal events give equal lines.
-    public static func encode(_ event: HistoryEvent) throws(HistoryError) -> Data {
+    package static func encode(_ event: HistoryEvent) throws(HistoryError) -> Data {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         do {

@@ -1,22 +1,22 @@
 /// One operation of a client, from its beginning to its end, if the end was recorded.
-public struct HistoryOperation: Sendable, Hashable {
+package struct HistoryOperation: Sendable, Hashable {
     /// The index of its `invoke` event.
-    public var index: Int
-    public var process: HistoryProcess
-    public var client: String?
-    public var f: String
+    package var index: Int
+    package var process: HistoryProcess
+    package var client: String?
+    package var f: String
     /// The value of the request.
-    public var asked: HistoryValue
-    public var invoked: Int64
+    package var asked: HistoryValue
+    package var invoked: Int64
     /// The time of the end. Nil if no end was recorded: the operation may take effect at any later time, or never.
-    public var completed: Int64?
+    package var completed: Int64?
     /// The result of the operation; `info` when it is unknown.
-    public var outcome: HistoryEvent.Kind = .info
+    package var outcome: HistoryEvent.Kind = .info
     /// The value of the response, or that of the request as long as there is no response.
-    public var value: HistoryValue
-    public var error: String?
-    public var token: Int64?
-    public var until: Int64?
+    package var value: HistoryValue
+    package var error: String?
+    package var token: Int64?
+    package var until: Int64?
 
     init(_ invocation: HistoryEvent) {
         index = invocation.index
@@ -41,14 +41,14 @@ public struct HistoryOperation: Sendable, Hashable {
     }
 
     /// The subject of the operation: the first part of its value.
-    public var key: String { asked[0].text ?? asked.text ?? "" }
+    package var key: String { asked[0].text ?? asked.text ?? "" }
 
     /// Of a lock's operation: whether its holder is a reader.
     var isReaders: Bool { value[2].text != nil }
 }
 
 extension HistoryOperation: CustomStringConvertible {
-    public var description: String {
+    package var description: String {
         let who = client.map { "\($0) " } ?? ""
         let shown = token.map { " with token \($0)" } ?? ""
         let why = error.map { " (\($0))" } ?? ""
@@ -57,18 +57,18 @@ extension HistoryOperation: CustomStringConvertible {
 }
 
 /// A fault that was injected.
-public struct HistoryFault: Sendable, Hashable {
-    public var number: Int
-    public var kind: String
-    public var target: String
-    public var detail: String
-    public var began: Int64
+package struct HistoryFault: Sendable, Hashable {
+    package var number: Int
+    package var kind: String
+    package var target: String
+    package var detail: String
+    package var began: Int64
     /// The time of the end. Nil if the fault happened in one moment, or never ended.
-    public var ended: Int64?
+    package var ended: Int64?
     /// The outside observation that confirms the fault; nil if there was none.
-    public var confirmation: String?
+    package var confirmation: String?
 }
 
 extension HistoryFault: CustomStringConvertible {
-    public var description: String { "\(kind) \(target)" + (detail.isEmpty ? "" : " (\(detail))") }
+    package var description: String { "\(kind) \(target)" + (detail.isEmpty ? "" : " (\(detail))") }
 }

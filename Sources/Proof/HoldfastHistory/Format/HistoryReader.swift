@@ -1,17 +1,17 @@
 import Foundation
 
 /// Reads histories, even while they are being written. Each call returns the new events.
-public struct HistoryReader: Sendable {
+package struct HistoryReader: Sendable {
     private let directory: String
     private var offsets: [String: UInt64] = [:]
 
     /// - Parameter directory: A directory in which every file with a name ending in `.jsonl` is the history of one
     ///   writer.
-    public init(directory: String) { self.directory = directory }
+    package init(directory: String) { self.directory = directory }
 
     /// The events written completely since the last call, in order of time.
     /// - Throws: ``HistoryError`` for a line that is not an event, and if a writer has lost events.
-    public mutating func next() throws(HistoryError) -> [HistoryEvent] {
+    package mutating func next() throws(HistoryError) -> [HistoryEvent] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
         if names.contains(where: { $0.hasSuffix(HistoryWriter.gapSuffix) }) {
             throw HistoryError("events could not be written to \(directory): make room on its disk, and run again")

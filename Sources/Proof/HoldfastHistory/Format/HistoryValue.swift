@@ -4,34 +4,34 @@ import Foundation
 ///
 /// What only other tools write has other forms here, which are equal where it is equal: `true` and 1.5 are texts, and
 /// an object is the list of its members.
-public enum HistoryValue: Sendable, Hashable {
+package enum HistoryValue: Sendable, Hashable {
     case null
     case number(Int64)
     case text(String)
     case list([HistoryValue])
 
-    public var number: Int64? { if case .number(let number) = self { number } else { nil } }
-    public var text: String? { if case .text(let text) = self { text } else { nil } }
-    public var list: [HistoryValue]? { if case .list(let list) = self { list } else { nil } }
+    package var number: Int64? { if case .number(let number) = self { number } else { nil } }
+    package var text: String? { if case .text(let text) = self { text } else { nil } }
+    package var list: [HistoryValue]? { if case .list(let list) = self { list } else { nil } }
 
     /// The element of a list; null if the index is out of range or the value is not a list.
-    public subscript(index: Int) -> HistoryValue {
+    package subscript(index: Int) -> HistoryValue {
         guard case .list(let list) = self, list.indices.contains(index) else { return .null }
         return list[index]
     }
 
     /// An optional number as a value; nil becomes null.
-    public static func optional(_ number: Int64?) -> HistoryValue { number.map(HistoryValue.number) ?? .null }
+    package static func optional(_ number: Int64?) -> HistoryValue { number.map(HistoryValue.number) ?? .null }
 }
 
 extension HistoryValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, ExpressibleByArrayLiteral {
-    public init(stringLiteral text: String) { self = .text(text) }
-    public init(integerLiteral number: Int64) { self = .number(number) }
-    public init(arrayLiteral elements: HistoryValue...) { self = .list(elements) }
+    package init(stringLiteral text: String) { self = .text(text) }
+    package init(integerLiteral number: Int64) { self = .number(number) }
+    package init(arrayLiteral elements: HistoryValue...) { self = .list(elements) }
 }
 
 extension HistoryValue: Codable {
-    public init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         if container.decodeNil() {
             self = .null
@@ -51,7 +51,7 @@ extension HistoryValue: Codable {
         }
     }
 
-    public func encode(to encoder: any Encoder) throws {
+    package func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         switch self {
         case .null: try container.encodeNil()
@@ -63,7 +63,7 @@ extension HistoryValue: Codable {
 }
 
 extension HistoryValue: CustomStringConvertible {
-    public var description: String {
+    package var description: String {
         switch self {
         case .null: "nil"
         case .number(let number): String(number)

@@ -1,6 +1,6 @@
 import Foundation
 import Glibc
-public import HoldfastRuntime
+package import HoldfastRuntime
 import Synchronization
 
 /// Appends events to a file, one line of JSON each. Every line is one write, so that written events survive when a
@@ -8,9 +8,9 @@ import Synchronization
 ///
 /// A program does several things at once, but a process in a history does only one. So every running operation has its
 /// own process number from the writer's range.
-public final class HistoryWriter: Sendable {
+package final class HistoryWriter: Sendable {
     /// An operation in progress. Exactly one call of ``HistoryWriter/end(_:_:_:error:until:rounds:)`` must follow.
-    public struct Operation: Sendable {
+    package struct Operation: Sendable {
         let process: Int
         let f: String
         let value: HistoryValue
@@ -59,7 +59,7 @@ public final class HistoryWriter: Sendable {
     ///   - number: A different number for each writer of a run. The writer's process numbers begin at `number` times a
     ///     million.
     /// - Throws: ``HistoryError`` when the file cannot be opened for appending.
-    public init(
+    package init(
         path: String, client: String, number: Int, runtime: any Runtime = LiveRuntime()
     ) throws(HistoryError) {
         keep = try File(path).append
@@ -77,7 +77,7 @@ public final class HistoryWriter: Sendable {
     }
 
     /// Records the beginning of an operation. Call it before the operation can have any effect.
-    public func begin(_ f: String, _ value: HistoryValue = .null, token: Int64? = nil) -> Operation {
+    package func begin(_ f: String, _ value: HistoryValue = .null, token: Int64? = nil) -> Operation {
         let now = runtime.now
         let operation = Operation(process: take(freeSince: now), f: f, value: value, token: token)
         write(operation, .invoke, value, at: now, token: token)
@@ -85,7 +85,7 @@ public final class HistoryWriter: Sendable {
     }
 
     /// Records the end of an operation. After `info`, its process number is not used again.
-    public func end(
+    package func end(
         _ operation: Operation, _ type: HistoryEvent.Kind, _ value: HistoryValue? = nil, error: String? = nil,
         until: Instant? = nil, rounds: Int? = nil
     ) {
@@ -100,7 +100,7 @@ public final class HistoryWriter: Sendable {
     /// Records a complete operation at its end.
     /// - Parameter began: The time of the beginning, or earlier. A later time could make a correct operation look like
     ///   a violation.
-    public func record(
+    package func record(
         _ f: String, _ asked: HistoryValue, began: Instant, _ type: HistoryEvent.Kind, _ value: HistoryValue,
         error: String? = nil, until: Instant? = nil, rounds: Int? = nil
     ) {
@@ -111,7 +111,7 @@ public final class HistoryWriter: Sendable {
 
     /// Records an observation by a process that is not a client.
     /// - Parameter time: The time of the observation, if it is not the current time.
-    public func note(
+    package func note(
         _ process: HistoryProcess, _ f: String, _ value: HistoryValue, at time: Instant? = nil, error: String? = nil
     ) {
         append(

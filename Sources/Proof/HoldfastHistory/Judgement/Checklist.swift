@@ -1,12 +1,12 @@
 /// The cases that a tool must test before it may pass, and those of them for which it has no evidence.
-public struct Checklist: Sendable, Hashable, Codable {
+package struct Checklist: Sendable, Hashable, Codable {
     /// The number of the cases that were tested.
-    public private(set) var tested: Int = 0
+    package private(set) var tested: Int = 0
     /// The number of the other cases, and their names in words that can follow "Not tested:".
-    public private(set) var missing: Int = 0
-    public private(set) var untested: [String] = []
+    package private(set) var missing: Int = 0
+    package private(set) var untested: [String] = []
     /// Whether the user accepts a pass that leaves cases untested.
-    public private(set) var acceptsPartial: Bool
+    package private(set) var acceptsPartial: Bool
 
     package init(acceptsPartial: Bool = false) { self.acceptsPartial = acceptsPartial }
 

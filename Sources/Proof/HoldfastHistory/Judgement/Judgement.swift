@@ -1,11 +1,11 @@
 /// The result of one checker for a history.
-public struct Judgement: Sendable, Hashable, Codable {
+package struct Judgement: Sendable, Hashable, Codable {
     /// A named number that the checker counted.
-    public struct Figure: Sendable, Hashable, Codable {
-        public var name: String
-        public var value: Int64
+    package struct Figure: Sendable, Hashable, Codable {
+        package var name: String
+        package var value: Int64
 
-        public init(_ name: String, _ value: Int) {
+        package init(_ name: String, _ value: Int) {
             self.name = name
             self.value = Int64(value)
         }
@@ -15,17 +15,17 @@ public struct Judgement: Sendable, Hashable, Codable {
     static let toldViolations = 10
 
     /// The guarantee that was judged.
-    public var guarantee: String
-    public var verdict: Verdict = .valid
-    public var figures: [Figure] = []
+    package var guarantee: String
+    package var verdict: Verdict = .valid
+    package var figures: [Figure] = []
     /// At most ten violations, those with the shortest time spans first.
-    public var violations: [Violation] = []
+    package var violations: [Violation] = []
     /// The number of all violations, including those that are not listed.
-    public var violationCount = 0
+    package var violationCount = 0
     /// The reason why the verdict is unknown.
-    public var doubt: String?
+    package var doubt: String?
 
-    public init(_ guarantee: String) { self.guarantee = guarantee }
+    package init(_ guarantee: String) { self.guarantee = guarantee }
 
     mutating func count(_ name: String, _ value: Int) { figures.append(Figure(name, value)) }
 
@@ -48,5 +48,5 @@ public struct Judgement: Sendable, Hashable, Codable {
     }
 
     /// The number that was counted under a name.
-    public func figure(_ name: String) -> Int64? { figures.first { $0.name == name }?.value }
+    package func figure(_ name: String) -> Int64? { figures.first { $0.name == name }?.value }
 }

@@ -1,6 +1,6 @@
 /// An event that must happen at least once in a series of runs. If it never does, the faults were too weak to test
 /// anything.
-public enum Occurrence: String, Sendable, Hashable, Codable, CaseIterable {
+package enum Occurrence: String, Sendable, Hashable, Codable, CaseIterable {
     /// A lease ended while its holder was working.
     case leaseLost = "lease-lost"
     /// A fence refused a holder whose lease had ended.
@@ -21,7 +21,7 @@ public enum Occurrence: String, Sendable, Hashable, Codable, CaseIterable {
     case openWriteAwaited = "open-write-awaited"
 
     /// How often it happened in the history. Complexity: O(n).
-    public func count(in history: History) -> Int {
+    package func count(in history: History) -> Int {
         switch self {
         case .leaseLost: history.operations(HistoryFunction.release).count { $0.outcome == .fail }
         case .staleWriteRefused:
@@ -43,7 +43,7 @@ public enum Occurrence: String, Sendable, Hashable, Codable, CaseIterable {
     }
 
     /// The beginning of a refusal's error when the majority is missing.
-    public static let noMajority = "no majority"
+    package static let noMajority = "no majority"
 
     private static func entries(_ kind: String, in history: History) -> Int {
         history.witnessed(HistoryFunction.entry).count { $0.value[2].text == kind }

@@ -1,18 +1,18 @@
 /// The verdict of one checker, or of all checkers together.
-public enum Verdict: String, Sendable, Hashable, Codable {
+package enum Verdict: String, Sendable, Hashable, Codable {
     case valid
     case invalid
     /// The checker could not decide within its budget, or had too little data. This never counts as valid.
     case unknown
 
     /// Combines two verdicts. One violation makes the result invalid; otherwise one unknown makes it unknown.
-    public func and(_ other: Verdict) -> Verdict {
+    package func and(_ other: Verdict) -> Verdict {
         if self == .invalid || other == .invalid { return .invalid }
         return self == .unknown || other == .unknown ? .unknown : .valid
     }
 
     /// The exit status, as in Jepsen's command line: 0, 1 or 2.
-    public var exitStatus: Int32 {
+    package var exitStatus: Int32 {
         switch self {
         case .valid: 0
         case .invalid: 1
@@ -23,5 +23,5 @@ public enum Verdict: String, Sendable, Hashable, Codable {
 
 extension Sequence<Verdict> {
     /// All verdicts combined; valid if there is none.
-    public var combined: Verdict { reduce(.valid) { $0.and($1) } }
+    package var combined: Verdict { reduce(.valid) { $0.and($1) } }
 }

@@ -1,26 +1,26 @@
 /// A violation of a guarantee, with the smallest part of the history that proves it.
-public struct Violation: Sendable, Hashable, Codable {
+package struct Violation: Sendable, Hashable, Codable {
     /// The description, in one sentence.
-    public var sentence: String
+    package var sentence: String
     /// The beginning, in nanoseconds since the start of the history.
-    public var from: Int64
-    public var to: Int64
+    package var from: Int64
+    package var to: Int64
     /// Descriptions of the contradicting operations, at most twenty; or the lines of a ``finding``'s story.
-    public var operations: [String]
+    package var operations: [String]
     /// The indexes of those operations' events.
-    public var events: [Int]
+    package var events: [Int]
     /// The faults from shortly before the violation until its end, at most ten, each with its time. If there was none,
     /// the last one before it. For work that was never finished, also the first faults after its last operation.
-    public var faults: [String]
+    package var faults: [String]
     /// The name by which a user can accept what the search of a lock has found. Such a violation has no times.
-    public var finding: String?
+    package var finding: String?
     /// The runs of a user's application that the violation names. If faults hit workers while they executed these runs,
     /// ``faults`` has only those.
-    public var runs: [String]?
+    package var runs: [String]?
     /// The ids of the interrupted jobs and steps that the violation names.
-    public var work: [String]?
+    package var work: [String]?
     /// What happened to such work: for each job or step a title, and an indented line for each event.
-    public var story: [String]?
+    package var story: [String]?
 
     var length: Int64 { to - from }
 

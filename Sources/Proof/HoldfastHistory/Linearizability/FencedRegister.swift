@@ -1,14 +1,14 @@
 /// The sequential model of a fenced resource: a value with a fence, to which one operation at a time is applied.
 /// Without tokens it is a plain register.
-public struct FencedRegister: SequentialModel {
+package struct FencedRegister: SequentialModel {
     /// What is known about the register at one moment.
-    public struct State: Sendable, Hashable {
+    package struct State: Sendable, Hashable {
         /// The value; nil if it can be any.
-        public var value: HistoryValue?
+        package var value: HistoryValue?
         /// The possible range of the fence; a single number if it is known.
-        public var fence: ClosedRange<Int64>
+        package var fence: ClosedRange<Int64>
 
-        public init(value: HistoryValue = .null, fence: Int64 = 0) {
+        package init(value: HistoryValue = .null, fence: Int64 = 0) {
             self.value = value
             self.fence = fence...fence
         }
@@ -19,7 +19,7 @@ public struct FencedRegister: SequentialModel {
         }
 
         /// The state when nothing is known, for a history without its beginning. Steps narrow it down.
-        public static let any = State()
+        package static let any = State()
 
         /// Nil: what was read contradicts what is known.
         func reading(_ value: HistoryValue) -> State? {
@@ -47,7 +47,7 @@ public struct FencedRegister: SequentialModel {
         }
     }
 
-    public enum Step: Sendable, Hashable {
+    package enum Step: Sendable, Hashable {
         /// A read that returned `value`.
         case read(HistoryValue, token: Int64?)
         /// A step that raised the fence and read `value`; nil if the value was not recorded.
@@ -57,9 +57,9 @@ public struct FencedRegister: SequentialModel {
         case refused(token: Int64)
     }
 
-    public init() {}
+    package init() {}
 
-    public func apply(_ step: Step, to state: State) -> State? {
+    package func apply(_ step: Step, to state: State) -> State? {
         switch step {
         case .read(let value, let token): return state.passing(token)?.reading(value)
         case .raise(let value, let token):
@@ -80,7 +80,7 @@ public struct FencedRegister: SequentialModel {
     }
 
     /// A fence never falls.
-    public func isObsolete(_ step: Step, in state: State) -> Bool {
+    package func isObsolete(_ step: Step, in state: State) -> Bool {
         switch step {
         case .read(_, let token), .write(_, let token): state.passing(token) == nil
         case .raise(_, let token): state.passing(token) == nil

@@ -4,10 +4,10 @@
 /// Each register is checked separately, because a history is linearizable exactly when the part of each object is
 /// (Herlihy and Wing, *Linearizability*, 1990). Complexity: see ``LinearizabilitySearch``; all registers share the
 /// budget.
-public enum LinearizabilityCheck {
-    public static let guarantee = "fenced registers are linearizable"
+package enum LinearizabilityCheck {
+    package static let guarantee = "fenced registers are linearizable"
     /// The default budget in steps of the model. It needs some seconds and some hundred megabytes at most.
-    public static let standardBudget = 2_000_000
+    package static let standardBudget = 2_000_000
 
     private static let functions: Set<String> = [
         HistoryFunction.read, HistoryFunction.raise, HistoryFunction.write,
@@ -22,7 +22,7 @@ public enum LinearizabilityCheck {
     private typealias Part = (operation: HistoryOperation, step: TimedStep<FencedRegister.Step>)
 
     /// - Parameter budget: The maximum number of steps. If it is used up, the verdict is unknown, never valid.
-    public static func judge(_ history: History, budget: Int = standardBudget) -> Judgement {
+    package static func judge(_ history: History, budget: Int = standardBudget) -> Judgement {
         var judgement = Judgement(guarantee)
         // Histories of other tools may have more, such as Jepsen's `cas`.
         if let stranger = history.operations.first(where: {

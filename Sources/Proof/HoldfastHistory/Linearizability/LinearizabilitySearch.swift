@@ -4,8 +4,8 @@
 /// states (*Testing for linearizability*, 2017), in the form of Horn and Kroening (*Faster linearizability checking via
 /// P-compositionality*, 2015). Complexity: linear if few steps run at the same time, and exponential in their number in
 /// the worst case. Therefore the search has a budget.
-public struct LinearizabilitySearch<Model: SequentialModel> {
-    public enum Outcome: Sendable, Hashable {
+package struct LinearizabilitySearch<Model: SequentialModel> {
+    package enum Outcome: Sendable, Hashable {
         case linearizable
         /// No such order exists.
         case impossible
@@ -90,11 +90,11 @@ public struct LinearizabilitySearch<Model: SequentialModel> {
 
     private let model: Model
 
-    public init(_ model: Model) { self.model = model }
+    package init(_ model: Model) { self.model = model }
 
     /// - Parameter budget: The number of steps of the model that the search may try. The search subtracts the steps
     ///   that it used.
-    public func run(
+    package func run(
         _ steps: [TimedStep<Model.Step>], from initial: Model.State, budget: inout Int
     ) -> Outcome {
         var required = steps.count { $0.ended != nil }

@@ -1,5 +1,5 @@
 /// The behaviour of an object to which one operation at a time is applied.
-public protocol SequentialModel: Sendable {
+package protocol SequentialModel: Sendable {
     associatedtype State: Hashable, Sendable
     associatedtype Step: Sendable
 
@@ -11,17 +11,17 @@ public protocol SequentialModel: Sendable {
 }
 
 extension SequentialModel {
-    public func isObsolete(_ step: Step, in state: State) -> Bool { false }
+    package func isObsolete(_ step: Step, in state: State) -> Bool { false }
 }
 
 /// A step with the time of its beginning and end.
-public struct TimedStep<Step: Sendable>: Sendable {
-    public var step: Step
-    public var began: Int64
+package struct TimedStep<Step: Sendable>: Sendable {
+    package var step: Step
+    package var began: Int64
     /// The end; nil if the step may take effect at any later time, or never.
-    public var ended: Int64?
+    package var ended: Int64?
 
-    public init(_ step: Step, began: Int64, ended: Int64?) {
+    package init(_ step: Step, began: Int64, ended: Int64?) {
         self.step = step
         self.began = began
         self.ended = ended

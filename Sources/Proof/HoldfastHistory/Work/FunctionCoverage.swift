@@ -1,21 +1,21 @@
 /// What the faults of a run have done to one job function or step of a user's application.
-public struct FunctionCoverage: Sendable, Hashable, Codable {
-    public var function: String
-    public var executions: Int
+package struct FunctionCoverage: Sendable, Hashable, Codable {
+    package var function: String
+    package var executions: Int
     /// The executions during which their worker was killed.
-    public var killed: Int
+    package var killed: Int
     /// The executions during which their worker was paused.
-    public var paused: Int
+    package var paused: Int
     /// The killed or paused executions after which the same job or step began again.
-    public var repeated: Int
+    package var repeated: Int
     /// The number of known places: the function's end, and those between its effects.
-    public var places: Int
+    package var places: Int
     /// The places at which no kill was aimed.
-    public var placesNotKilled: [String]
+    package var placesNotKilled: [String]
     /// The places at which no execution was paused until its repetition began. Nil if no pause was aimed.
-    public var placesNotPaused: [String]?
+    package var placesNotPaused: [String]?
     /// Whether this is a step or a job that must not be repeated.
-    public var isUnprotected: Bool
+    package var isUnprotected: Bool
 
     package static let heads: [String] = ["function", "executions", "killed", "paused", "repeated", "places killed"]
 

@@ -1,41 +1,41 @@
 import HoldfastAgents
 import HoldfastJobs
-public import HoldfastLocks
-public import HoldfastRedis
+package import HoldfastLocks
+package import HoldfastRedis
 import HoldfastRuntime
 import HoldfastWorkflows
 
 /// Measures durable runs of an agent whose model answers immediately and whose tool does nothing. What remains is the
 /// runtime's own cost per step; a step is an answer, a call and its result.
-public struct AgentLoad: Sendable {
+package struct AgentLoad: Sendable {
     /// The number of steps in the measured run, 10 to 1000.
-    public var steps: Int
+    package var steps: Int
     /// The number of simultaneous runs for measuring the throughput.
-    public var runs = 64
+    package var runs = 64
     /// The number of steps in each of those runs.
-    public var shortSteps = 5
+    package var shortSteps = 5
     /// Whether the model and the tool are nodes of a graph, and not an agent.
-    public var isGraph = false
+    package var isGraph = false
     /// The lock nodes on which each call leaves its mark; nil to measure without the witness.
-    public var locks: LockCluster?
+    package var locks: LockCluster?
 
     /// How the calls protect a name that only their own run uses. This needs ``locks``.
-    public var protection: Protection?
+    package var protection: Protection?
 
-    public enum Protection: String, Sendable, CaseIterable {
+    package enum Protection: String, Sendable, CaseIterable {
         /// Each call holds the name's lock.
         case lock
         /// The first call reads the name, and each later one is a checked write.
         case writes
     }
 
-    public init(steps: Int) { self.steps = steps }
+    package init(steps: Int) { self.steps = steps }
 
     private static let agent = "bench"
 
     /// - Parameter connect: Creates a client that knows the scripts of jobs and runs. The load closes it.
     /// - Throws: `RunError`, `RedisError`, `CancellationError`.
-    public func run(connect: @Sendable () throws -> RedisClient) async throws -> AgentFigures {
+    package func run(connect: @Sendable () throws -> RedisClient) async throws -> AgentFigures {
         let client = try connect()
         return try await closing([client]) {
             try await client.ready()
@@ -170,16 +170,16 @@ private struct Talk: GraphState {
 }
 
 /// The results of an ``AgentLoad``.
-public struct AgentFigures: Sendable {
-    public var steps: Int
+package struct AgentFigures: Sendable {
+    package var steps: Int
     /// The time from one recorded answer to the next.
-    public var step = Latencies()
+    package var step = Latencies()
     /// The mean time of the first steps, and of the last ones.
-    public var early: Duration = .zero
-    public var late: Duration = .zero
+    package var early: Duration = .zero
+    package var late: Duration = .zero
     /// The number of commands that the worker sent per step, including those of its own job.
-    public var roundTripsPerStep = 0.0
-    public var runs = Throughput(operations: 0, elapsed: .zero)
+    package var roundTripsPerStep = 0.0
+    package var runs = Throughput(operations: 0, elapsed: .zero)
     var outage: Duration = .zero
 
     init(steps: Int) { self.steps = steps }

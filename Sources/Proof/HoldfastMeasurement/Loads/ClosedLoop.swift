@@ -1,17 +1,17 @@
-public import HoldfastRuntime
+package import HoldfastRuntime
 import Synchronization
 
 /// Callers that repeat one operation; each begins again as soon as it is done. Use it for throughput and ratios. Its
 /// latencies are lower than those of an open loop, which also counts requests that wait while a server stalls.
-public struct ClosedLoop: Sendable {
-    public var callers: Int
-    public var span: Duration
+package struct ClosedLoop: Sendable {
+    package var callers: Int
+    package var span: Duration
     /// The executor of the callers; nil for the global pool.
-    public var executor: (any TaskExecutor)?
-    public var runtime: any Runtime
+    package var executor: (any TaskExecutor)?
+    package var runtime: any Runtime
 
     /// - Precondition: There is at least one caller.
-    public init(
+    package init(
         callers: Int, for span: Duration, on executor: (any TaskExecutor)? = nil, runtime: any Runtime = LiveRuntime()
     ) {
         precondition(callers > 0, "a loop needs a caller")
@@ -22,29 +22,29 @@ public struct ClosedLoop: Sendable {
     }
 
     /// The combined results of all callers.
-    public struct Outcome<Record: Sendable>: Sendable {
-        public var turns: Int
+    package struct Outcome<Record: Sendable>: Sendable {
+        package var turns: Int
         /// The time until the last caller had finished the operation that it had begun in time.
-        public var elapsed: Duration
+        package var elapsed: Duration
         /// The latencies of complete operations.
-        public var latencies: Latencies
+        package var latencies: Latencies
         /// The record that the operations wrote to.
-        public var record: Record
+        package var record: Record
     }
 
     /// The shared record of all callers. With one histogram per caller, the histograms would push the measured data out
     /// of the processor's caches.
-    public final class Notebook<Record: Sendable>: Sendable {
+    package final class Notebook<Record: Sendable>: Sendable {
         fileprivate let pages: Mutex<(record: Record, latencies: Latencies)>
 
         fileprivate init(_ record: Record) { pages = Mutex((record, Latencies())) }
 
-        public func note(_ change: (inout Record) -> Void) { pages.withLock { change(&$0.record) } }
+        package func note(_ change: (inout Record) -> Void) { pages.withLock { change(&$0.record) } }
     }
 
     /// Lets the callers repeat `body` until the time is over. The first error ends the loop.
     /// - Parameter record: The initial record, to which the operations add.
-    public func run<Record: Sendable>(
+    package func run<Record: Sendable>(
         noting record: Record,
         _ body: @escaping @Sendable (_ caller: Int, _ turn: Int, _ notebook: Notebook<Record>) async throws -> Void
     ) async throws -> Outcome<Record> {

@@ -1,6 +1,6 @@
-public import HoldfastJobs
+package import HoldfastJobs
 import HoldfastProcess
-public import HoldfastRedis
+package import HoldfastRedis
 import HoldfastRuntime
 import Synchronization
 
@@ -9,31 +9,31 @@ import Synchronization
 // It does not raise the capacity, because there the store's CPU is full, so a worker keeps the simpler rule.
 
 /// Measures a job queue: jobs are enqueued one by one and in bulk, then run, and finally picked up by an idle worker.
-public struct JobLoad: Sendable {
+package struct JobLoad: Sendable {
     /// The number of jobs to run.
-    public var jobs: Int
+    package var jobs: Int
     /// The number of workers in this process. Each has its own connection.
-    public var workers = 1
+    package var workers = 1
     /// The number of jobs that each worker runs at the same time.
-    public var concurrency = 32
+    package var concurrency = 32
     /// The size of the text in each job in bytes.
-    public var payload = 64
+    package var payload = 64
     /// Whether results are kept for 500 s as in RQ. If false, jobs leave nothing behind, as in queues without results.
-    public var keepsResults = true
+    package var keepsResults = true
     /// The number of jobs for an idle worker to pick up.
-    public var pickups = 200
+    package var pickups = 200
     /// The interval between those jobs.
-    public var pickupInterval: Duration = .milliseconds(10)
+    package var pickupInterval: Duration = .milliseconds(10)
 
-    public init(jobs: Int) { self.jobs = jobs }
+    package init(jobs: Int) { self.jobs = jobs }
 
     /// The number of callers that enqueue one job per call, and the number of those that enqueue ``bulk`` jobs per
     /// call.
-    public static let producers = 16
-    public static let bulkProducers = 2
-    public static let bulk = 1000
+    package static let producers = 16
+    package static let bulkProducers = 2
+    package static let bulk = 1000
     /// The prefix of all keys, so that the server's own queues are not affected.
-    public static let keys: RQKeys = {
+    package static let keys: RQKeys = {
         do { return try RQKeys(prefix: "holdfast-bench") } catch { preconditionFailure("\(error)") }
     }()
 
@@ -44,7 +44,7 @@ public struct JobLoad: Sendable {
     ///
     /// - Parameter connect: Creates a client that knows ``JobScripts/all``. The load closes it.
     /// - Throws: `JobsError` or `RedisError`, ``JobLoadError`` when jobs are missing at the end, `CancellationError`.
-    public func run(connect: @escaping @Sendable () throws -> RedisClient) async throws -> JobFigures {
+    package func run(connect: @escaping @Sendable () throws -> RedisClient) async throws -> JobFigures {
         let client = try connect()
         return try await Self.withOwnKeys([client]) { try await measure(client, connect) }
     }
@@ -219,11 +219,11 @@ public struct JobLoad: Sendable {
 }
 
 /// Some jobs did not finish.
-public struct JobLoadError: Error, CustomStringConvertible {
-    public var expected: Int
-    public var finished: Int
+package struct JobLoadError: Error, CustomStringConvertible {
+    package var expected: Int
+    package var finished: Int
 
-    public var description: String {
+    package var description: String {
         "only \(finished) of \(expected) jobs finished: another worker may serve this prefix, or the server is full"
     }
 }

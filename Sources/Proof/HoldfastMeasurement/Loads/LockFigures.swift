@@ -1,22 +1,22 @@
 import HoldfastRuntime
 
 /// The results of a ``LockLoad``. The results of processes that ran parts of one load can be added.
-public struct LockFigures: Sendable, Codable {
+package struct LockFigures: Sendable, Codable {
     /// The number of acquisitions with their releases, for each client of the whole load.
-    public var cyclesByClient: [Int]
-    public var elapsed: Duration = .zero
+    package var cyclesByClient: [Int]
+    package var elapsed: Duration = .zero
     /// The time from requesting a lock to holding it. In an open loop it counts from when the request was due.
-    public var acquire: Latencies = Latencies()
+    package var acquire: Latencies = Latencies()
     /// The time from the same moment until the lock has been released.
-    public var cycle: Latencies = Latencies()
+    package var cycle: Latencies = Latencies()
     /// The number of message rounds, including those of failed attempts.
-    public var rounds: Int = 0
+    package var rounds: Int = 0
     /// The number of acquisitions whose last attempt needed one phase, without a write-back of the token.
-    public var fast: Int = 0
+    package var fast: Int = 0
     /// The number of writes to sockets, including those for subscriptions.
-    public var writes: Int = 0
+    package var writes: Int = 0
     /// The processor time of the clients' processes, without the servers.
-    public var cpu: Duration = .zero
+    package var cpu: Duration = .zero
     /// The clients that have given up waiting. ``acquire`` has their waits so far.
     package private(set) var starved: Int = 0
     /// The acquisitions over time.
@@ -32,7 +32,7 @@ public struct LockFigures: Sendable, Codable {
     }
 
     /// - Parameter other: The results of other clients, which ran at the same time.
-    public mutating func add(_ other: LockFigures) {
+    package mutating func add(_ other: LockFigures) {
         cyclesByClient = zip(cyclesByClient, other.cyclesByClient).map { $0 + $1 }
         elapsed = max(elapsed, other.elapsed)
         acquire.add(other.acquire)
@@ -53,19 +53,19 @@ public struct LockFigures: Sendable, Codable {
         outages.record(from: request, to: end, succeeded: false)
     }
 
-    public var cycles: Int { cyclesByClient.reduce(0, +) }
+    package var cycles: Int { cyclesByClient.reduce(0, +) }
     /// The time from the beginning of a release until the next client holds the lock. Only for shared names.
-    public var handOver: Latencies { tenures.handOvers }
+    package var handOver: Latencies { tenures.handOvers }
     /// How often a client got a shared name that another client held.
     package var overlaps: Int { tenures.overlaps }
     /// The cycles of the client with the fewest, divided by those of the client with the most.
-    public var smallestShare: Double { Double(cyclesByClient.min() ?? 0) / Double(max(1, cyclesByClient.max() ?? 0)) }
-    public var cyclesPerSecond: Double { elapsed > .zero ? Double(cycles) / elapsed.seconds : 0 }
-    public var roundTripsPerAcquire: Double { perCycle(Double(rounds)) }
+    package var smallestShare: Double { Double(cyclesByClient.min() ?? 0) / Double(max(1, cyclesByClient.max() ?? 0)) }
+    package var cyclesPerSecond: Double { elapsed > .zero ? Double(cycles) / elapsed.seconds : 0 }
+    package var roundTripsPerAcquire: Double { perCycle(Double(rounds)) }
     /// The share of acquisitions that needed one phase, from 0 to 1.
-    public var fastPathShare: Double { perCycle(Double(fast)) }
-    public var writesPerCycle: Double { perCycle(Double(writes)) }
-    public var cpuPerCycle: Duration { cycles > 0 ? cpu / cycles : .zero }
+    package var fastPathShare: Double { perCycle(Double(fast)) }
+    package var writesPerCycle: Double { perCycle(Double(writes)) }
+    package var cpuPerCycle: Duration { cycles > 0 ? cpu / cycles : .zero }
 
     private func perCycle(_ amount: Double) -> Double { cycles > 0 ? amount / Double(cycles) : 0 }
 }

@@ -1,6 +1,6 @@
-public import HoldfastLocks
-public import HoldfastRedis
-public import HoldfastRuntime
+package import HoldfastLocks
+package import HoldfastRedis
+package import HoldfastRuntime
 
 extension LockLoad {
     /// Runs the load with Holdfast's locks.
@@ -10,7 +10,7 @@ extension LockLoad {
     ///   - ready: Called after a warm-up. It returns the time at which the clients start; nil starts them at once.
     /// - Throws: The ``LockError`` of the first client that did not get its lock, although it waited until the end and
     ///   for every client before it; `CancellationError`.
-    public func run(
+    package func run(
         on locks: LockCluster, over transport: NIOTransport, ready: (@Sendable () async throws -> Instant)? = nil
     ) async throws -> LockFigures {
         let runtime: any Runtime = locks.runtime

@@ -5,9 +5,9 @@ import Synchronization
 // commands to the thread that owns the sockets. Many clients are limited by the nodes' scripts.
 
 /// Clients that acquire and release locks, as fast as they can or at a fixed rate.
-public struct LockLoad: Sendable, Codable {
+package struct LockLoad: Sendable, Codable {
     /// The locks that the clients acquire.
-    public enum Names: String, Sendable, CaseIterable, Codable {
+    package enum Names: String, Sendable, CaseIterable, Codable {
         /// Each client has a lock of its own, so no client waits. It calls `acquire` and `release`.
         case own
         /// All clients use the same lock and hand it over. They call `withLock`.
@@ -15,26 +15,26 @@ public struct LockLoad: Sendable, Codable {
     }
 
     /// The executor of the clients' tasks.
-    public enum Place: String, Sendable, CaseIterable, Codable {
+    package enum Place: String, Sendable, CaseIterable, Codable {
         /// The event loop of the connections, without a thread hop.
         case loop
         /// Swift's global pool, as in an application.
         case pool
     }
 
-    public var clients: Int
-    public var names: Names
-    public var place: Place
-    public var span: Duration
+    package var clients: Int
+    package var names: Names
+    package var place: Place
+    package var span: Duration
     /// How long each holder keeps the lock.
-    public var hold: Duration = .zero
-    public var ttl: Duration = .seconds(10)
+    package var hold: Duration = .zero
+    package var ttl: Duration = .seconds(10)
     /// The cycles per second of all clients together; nil for a closed loop.
-    public var rate: Int?
+    package var rate: Int?
     /// The clients that this process runs.
-    public private(set) var localClients: Range<Int>
+    package private(set) var localClients: Range<Int>
 
-    public init(clients: Int, names: Names = .own, place: Place = .pool, for span: Duration) {
+    package init(clients: Int, names: Names = .own, place: Place = .pool, for span: Duration) {
         self.clients = clients
         self.names = names
         self.place = place

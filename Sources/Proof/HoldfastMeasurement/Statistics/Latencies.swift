@@ -2,32 +2,32 @@ import Histogram
 import HoldfastRuntime
 
 /// The distribution of a duration: an HDR histogram with three digits, from 1 ns to one minute.
-public struct Latencies: Sendable {
+package struct Latencies: Sendable {
     private static let longest: UInt64 = 60_000_000_000
 
     private var histogram = Histogram<UInt32>(
         lowestDiscernibleValue: 1, highestTrackableValue: Self.longest, numberOfSignificantValueDigits: .three)
 
-    public init() {}
+    package init() {}
 
     /// Records a duration. A duration outside the range counts as the nearest end of the range.
-    public mutating func record(_ span: Duration) {
+    package mutating func record(_ span: Duration) {
         _ = histogram.record(min(UInt64(max(1, span.nanoseconds)), Self.longest))
     }
 
-    public mutating func add(_ other: Latencies) { histogram.add(other.histogram) }
+    package mutating func add(_ other: Latencies) { histogram.add(other.histogram) }
 
-    public var count: Int { Int(histogram.totalCount) }
+    package var count: Int { Int(histogram.totalCount) }
 
     /// The duration that `percentile` (0...100) percent of all records did not exceed; nil if there are no records.
-    public func percentile(_ percentile: Double) -> Duration? {
+    package func percentile(_ percentile: Double) -> Duration? {
         count == 0 ? nil : .nanoseconds(Int64(histogram.valueAtPercentile(percentile)))
     }
 }
 
 /// Stored as pairs of nanoseconds and a count, because nearly all of a histogram's buckets are empty.
 extension Latencies: Codable {
-    public init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         self.init()
         var pairs: any UnkeyedDecodingContainer = try decoder.unkeyedContainer()
         while !pairs.isAtEnd {
@@ -36,7 +36,7 @@ extension Latencies: Codable {
         }
     }
 
-    public func encode(to encoder: any Encoder) throws {
+    package func encode(to encoder: any Encoder) throws {
         var pairs: any UnkeyedEncodingContainer = encoder.unkeyedContainer()
         for bucket in histogram.recordedValues() {
             try pairs.encode(bucket.value)

@@ -1,21 +1,21 @@
 import HoldfastRuntime
 
 /// The throughput of a closed loop of callers.
-public struct Throughput: Sendable {
-    public var operations: Int
-    public var elapsed: Duration
-    public var latencies: Latencies
+package struct Throughput: Sendable {
+    package var operations: Int
+    package var elapsed: Duration
+    package var latencies: Latencies
 
-    public init(operations: Int, elapsed: Duration, latencies: Latencies = Latencies()) {
+    package init(operations: Int, elapsed: Duration, latencies: Latencies = Latencies()) {
         self.operations = operations
         self.elapsed = elapsed
         self.latencies = latencies
     }
 
-    public var perSecond: Double { elapsed > .zero ? Double(operations) / elapsed.seconds : 0 }
+    package var perSecond: Double { elapsed > .zero ? Double(operations) / elapsed.seconds : 0 }
 
     /// Lets `callers` tasks repeat `body` for `span`, on `executor` if one is given, and adds up their results.
-    public static func closedLoop(
+    package static func closedLoop(
         callers: Int, for span: Duration, on executor: (any TaskExecutor)? = nil,
         _ body: @escaping @Sendable (_ caller: Int, _ turn: Int) async throws -> Void
     ) async throws -> Throughput {

@@ -1,9 +1,9 @@
-public import HoldfastRuntime
+package import HoldfastRuntime
 
 extension StoreDiagnosis {
     /// Asks the store and its Sentinels or its cluster about themselves. It changes nothing, and also works if servers
     /// are down. On a cluster it describes the first partition's shard, and adds the problems of the other shards.
-    public static func examine(
+    package static func examine(
         _ store: RedisConfiguration, transport: any ByteTransport = NIOTransport(), runtime: any Runtime = LiveRuntime()
     ) async -> StoreDiagnosis {
         var diagnosis = StoreDiagnosis(server: store.location, requiredReplicas: store.replicas ?? 0)

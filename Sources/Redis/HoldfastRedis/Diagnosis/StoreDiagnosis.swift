@@ -1,32 +1,32 @@
 /// The state of a store, and what it promises with this set-up. Get one with ``examine(_:transport:runtime:)``.
-public struct StoreDiagnosis: Sendable, Hashable, Codable {
-    public struct Replica: Sendable, Hashable, Codable {
+package struct StoreDiagnosis: Sendable, Hashable, Codable {
+    package struct Replica: Sendable, Hashable, Codable {
         /// `host:port`.
-        public var server: String
+        package var server: String
         /// Whether it has loaded the primary's data and receives its writes.
-        public var isOnline: Bool
+        package var isOnline: Bool
         /// The seconds since it last answered the primary, which it does every second.
-        public var lagSeconds: Int
+        package var lagSeconds: Int
     }
 
-    public struct Sentinel: Sendable, Hashable, Codable {
-        public var server: String
+    package struct Sentinel: Sendable, Hashable, Codable {
+        package var server: String
         /// The primary that it names; nil if it does not.
-        public var primary: String?
+        package var primary: String?
         /// Why it names none.
-        public var failure: String?
+        package var failure: String?
     }
 
     /// Something that endangers data or work.
-    public struct Problem: Sendable, Hashable, Codable {
+    package struct Problem: Sendable, Hashable, Codable {
         /// True if the store does not work or deletes data now; false for a warning.
-        public var isError: Bool
-        public var what: String
-        public var remedy: String
+        package var isError: Bool
+        package var what: String
+        package var remedy: String
     }
 
     /// What happens to acknowledged writes if the primary is lost. New cases may be added; switch with a default.
-    public enum Promise: String, Sendable, Hashable, Codable {
+    package enum Promise: String, Sendable, Hashable, Codable {
         /// Replicas have them, because the commit barrier is on.
         case replicated
         /// There are replicas but no barrier, so a failover can lose the newest.
@@ -42,25 +42,25 @@ public struct StoreDiagnosis: Sendable, Hashable, Codable {
     }
 
     /// The server that takes writes, or the Sentinels if they name none.
-    public var server: String
+    package var server: String
     /// Why it could not be examined; nil if it answered.
-    public var failure: String?
-    public var version: String?
+    package var failure: String?
+    package var version: String?
     /// The server's `appendfsync`, `off` without an append-only file, or nil if it does not tell.
-    public var fsync: String?
-    public var replicas: [Replica] = []
+    package var fsync: String?
+    package var replicas: [Replica] = []
     /// How many replicas must confirm; see ``RedisConfiguration/replicas``.
-    public var requiredReplicas: Int
-    public var sentinels: [Sentinel] = []
+    package var requiredReplicas: Int
+    package var sentinels: [Sentinel] = []
     /// The other primaries that have partitions; nil unless the store is a cluster.
-    public var shards: [StoreDiagnosis]?
-    public var promise: Promise = .unknown
-    public var problems: [Problem] = []
+    package var shards: [StoreDiagnosis]?
+    package var promise: Promise = .unknown
+    package var problems: [Problem] = []
 }
 
 extension StoreDiagnosis.Promise {
     /// The promise in words.
-    public var sentence: String {
+    package var sentence: String {
         switch self {
         case .replicated: "what was acknowledged survives the death of any one server"
         case .asynchronous: "a failover can lose writes that were acknowledged"

@@ -1,7 +1,7 @@
 /// The points of an agent's run at which chaos tests can stop or kill the process.
-public enum AgentPoint {
+package enum AgentPoint {
     /// The model has asked for a call, and the call has not begun.
-    public static let decided = "agent.decided"
+    package static let decided = "agent.decided"
     /// The call has taken effect, and its outcome is not recorded yet.
-    public static let effected = "agent.effected"
+    package static let effected = "agent.effected"
 }

@@ -1,10 +1,10 @@
 /// All switches and caps of an installation. Each partition of the store has a copy.
-public struct EffectControls: Sendable, Hashable {
+package struct EffectControls: Sendable, Hashable {
     /// Each call with an effect is compared with all switches and all caps.
     package static let most: Int = 1000
 
-    public package(set) var switches: [EffectSwitch] = []
-    public package(set) var caps: [EffectCap] = []
+    package var switches: [EffectSwitch] = []
+    package var caps: [EffectCap] = []
     /// The names of the caps that an operator has set. A program can tighten these, and cannot loosen them.
     package var operatorsCaps: Set<String> = []
     /// Grows with each change, so that controls which return to an earlier state get another digest.
@@ -12,7 +12,7 @@ public struct EffectControls: Sendable, Hashable {
     /// Stands for the stored text. It is empty if there is none.
     package private(set) var digest: String = ""
 
-    public var isEmpty: Bool { switches.isEmpty && caps.isEmpty }
+    package var isEmpty: Bool { switches.isEmpty && caps.isEmpty }
 
     package init() {}
 

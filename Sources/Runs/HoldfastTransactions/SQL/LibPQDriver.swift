@@ -1,7 +1,7 @@
 import HoldfastPostgres
 
 /// The connections of libpq, which is loaded at its first use.
-public struct LibPQDriver: SQLDriver {
+package struct LibPQDriver: SQLDriver {
     private struct Connection: SQLConnection {
         let session: PostgresSession
 
@@ -26,7 +26,7 @@ public struct LibPQDriver: SQLDriver {
 
     /// - Parameter url: A URL as libpq reads it. Its parameter `max_connections` limits the connections of this
     ///   process; it is 8 by default, and at least 2.
-    public init(url: String) throws(SQLError) {
+    package init(url: String) throws(SQLError) {
         guard let address = PostgresURL(url) else {
             throw SQLError(message: "the database's URL must begin with postgresql://")
         }
@@ -36,7 +36,7 @@ public struct LibPQDriver: SQLDriver {
         pool = .shared(for: address)
     }
 
-    public func withConnection<Value: Sendable>(
+    package func withConnection<Value: Sendable>(
         _ body: (any SQLConnection) async throws -> Value
     ) async throws -> Value {
         do {

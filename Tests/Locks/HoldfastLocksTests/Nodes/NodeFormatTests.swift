@@ -1,5 +1,5 @@
 import HoldfastRedis
-import Patience
+import HoldfastRuntime
 import TestWorld
 import Testing
 

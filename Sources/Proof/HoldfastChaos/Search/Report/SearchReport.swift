@@ -1,24 +1,24 @@
-public import HoldfastHistory
+package import HoldfastHistory
 
 /// Lists what the search of a lock has tried, and what it has not. Its verdicts are among those of the run.
-public struct SearchReport: Sendable, Hashable, Codable {
+package struct SearchReport: Sendable, Hashable, Codable {
     /// A command of an operation, and the disturbances that it has met.
-    public struct Point: Sendable, Hashable, Codable {
-        public var operation: String
-        public var command: String
+    package struct Point: Sendable, Hashable, Codable {
+        package var operation: String
+        package var command: String
         /// From 1.
-        public var node: Int
+        package var node: Int
         /// The command's place among those that the operation sends to this node, from 1.
-        public var position: Int
-        public var disturbances: [String]
+        package var position: Int
+        package var disturbances: [String]
     }
 
-    public var points: [Point]
-    public var untested: [String]
+    package var points: [Point]
+    package var untested: [String]
     /// The findings that the user has accepted.
-    public var accepted: [Violation]
+    package var accepted: [Violation]
     /// The names that the user has accepted, but that were not found.
-    public var gone: [String]
+    package var gone: [String]
 
     /// The points of each operation, for a table: its commands in their order, and the number of disturbances.
     package var operations: [(name: String, commands: String, points: Int, disturbances: Int)] {

@@ -7,13 +7,13 @@ import HoldfastRuntime
 /// nor does the time that a client with the old list of nodes waits after a move has begun.
 ///
 /// Complexity: O(n f) for n requests and f faults.
-public enum FreeLockCheck {
-    public static let guarantee: String = "no free lock stays blocked"
+package enum FreeLockCheck {
+    package static let guarantee: String = "no free lock stays blocked"
     /// The beginning of the names that are judged.
-    public static let prefix: String = "free-"
+    package static let prefix: String = "free-"
 
     /// - Parameter limit: The longest wait. It must be shorter than the leases, or one that is left behind would pass.
-    public static func judge(_ history: History, within limit: Duration) -> Judgement {
+    package static func judge(_ history: History, within limit: Duration) -> Judgement {
         var judgement = Judgement(guarantee)
         let requests = history.operations(HistoryFunction.seek).filter { $0.key.hasPrefix(prefix) }
         let retired = history.retiredClients

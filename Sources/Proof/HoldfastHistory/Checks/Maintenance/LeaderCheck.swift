@@ -4,13 +4,13 @@ import HoldfastRuntime
 /// lock that is not one of ``FreeLockCheck`` is a leader's.
 ///
 /// Complexity: O(n + l f) for n operations, l losses and f faults.
-public enum LeaderCheck {
-    public static let guarantee: String = "a leader survives all but a move"
+package enum LeaderCheck {
+    package static let guarantee: String = "a leader survives all but a move"
 
     /// - Parameters:
     ///   - ttl: The TTL of the leaders' leases.
     ///   - limit: The maximum time from the last fault until a leader is elected or renews its lease.
-    public static func judge(_ history: History, ttl: Duration, within limit: Duration) -> Judgement {
+    package static func judge(_ history: History, ttl: Duration, within limit: Duration) -> Judgement {
         var judgement = Judgement(guarantee)
         let operations = history.operations.filter { !$0.key.hasPrefix(FreeLockCheck.prefix) }
         let losses = operations.filter { $0.f == HistoryFunction.release && $0.outcome == .fail }

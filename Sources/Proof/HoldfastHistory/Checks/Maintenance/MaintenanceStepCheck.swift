@@ -2,10 +2,10 @@
 /// After the move, a client with the old list of nodes must get no lock.
 ///
 /// Complexity: O(n) for n events.
-public enum MaintenanceStepCheck {
-    public static let guarantee: String = "the doctor allows each step, and a move retires the old list"
+package enum MaintenanceStepCheck {
+    package static let guarantee: String = "the doctor allows each step, and a move retires the old list"
 
-    public static func judge(_ history: History) -> Judgement {
+    package static func judge(_ history: History) -> Judgement {
         var judgement = Judgement(guarantee)
         let answers = history.witnessed(HistoryFunction.doctor)
         for answer in answers {
