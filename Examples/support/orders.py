@@ -41,7 +41,7 @@ def print_label(parcel: str, tracking: str) -> str:
     return f"{parcel}: {tracking}"
 
 
-@hf.workflow(refusals=())
+@hf.workflow
 async def ship(run: hf.Run, parcels: list[str]) -> list[str]:
     async def label(parcel: str) -> str:
         return str(await run.step(print_label, parcel, str(await run.uuid())))
@@ -49,7 +49,7 @@ async def ship(run: hf.Run, parcels: list[str]) -> list[str]:
     return [await printed for printed in asyncio.as_completed(map(label, parcels))]
 
 
-@hf.workflow(refusals=())
+@hf.workflow
 def fulfil(run: hf.SyncRun, order: str, cents: int) -> None:
     run.step(charge, order, cents, undo=pay_back)
     run.step(book_payment, order, cents, undo=book_cancellation)

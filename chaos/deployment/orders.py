@@ -26,7 +26,7 @@ def take_back(order: str, what: str) -> None:
     print(order, "undo", what)
 
 
-@hf.workflow(refusals=())
+@hf.workflow
 def payment(run: hf.SyncRun, order: str) -> None:
     if IS_NEW and run.patched("check fraud"):
         act(order, "check fraud")
@@ -35,7 +35,7 @@ def payment(run: hf.SyncRun, order: str) -> None:
     act(order, "book")
 
 
-@hf.workflow(refusals=())
+@hf.workflow
 def buy(run: hf.SyncRun, order: str) -> None:
     run.step(act, order, "reserve", undo=take_back)
     if IS_NEW and run.patched("check stock"):

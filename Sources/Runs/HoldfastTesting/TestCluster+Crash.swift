@@ -94,7 +94,9 @@ extension TestCluster {
                 return nil
             }
             group.addTask {
-                do { _ = try await end(of: run, patience: timeout, person: person) } catch { return error }
+                do { _ = try await end(of: run, patience: timeout, person: person, mayBeRepaired: false) } catch {
+                    return error
+                }
                 return UnfinishedRun(description: "the run has ended, and has not come to the point \(point)")
             }
             defer { group.cancelAll() }

@@ -15,10 +15,19 @@ extension TestCluster {
     /// A cluster with a clock skips the time in which the run only waits.
     /// - Throws: ``UnfinishedRun`` if the run has a question and there is no person, or if it takes too long.
     public func end(of run: String, patience: Duration = .seconds(60), person: Person? = nil) async throws -> RunEnd {
-        try await skippingWaits { try await awaitEnd(of: run, patience: patience, person: person) }
+        try await end(of: run, patience: patience, person: person, mayBeRepaired: true)
     }
 
-    private func awaitEnd(of run: String, patience: Duration, person: Person?) async throws -> RunEnd {
+    /// - Parameter mayBeRepaired: Whether a worker with other code may still come. If not, a parked run fails at once.
+    func end(of run: String, patience: Duration, person: Person?, mayBeRepaired: Bool) async throws -> RunEnd {
+        try await skippingWaits {
+            try await awaitEnd(of: run, patience: patience, person: person, mayBeRepaired: mayBeRepaired)
+        }
+    }
+
+    private func awaitEnd(of run: String, patience: Duration, person: Person?, mayBeRepaired: Bool) async throws
+        -> RunEnd
+    {
         let runtime: any Runtime = store.runtime
         let deadline: Instant = runtime.now.advanced(by: patience)
         while true {
@@ -31,8 +40,13 @@ extension TestCluster {
                 }
                 try await runs.decide(approval.id, RunDecision(try await person(approval.question), by: "test"))
             }
+            if !mayBeRepaired, let reason = try await runs.misfit(of: try await runs.parkedChild(of: run)?.id ?? run) {
+                throw UnfinishedRun(description: "the run is parked: \(reason)")
+            }
             guard runtime.now < deadline else {
-                throw UnfinishedRun(description: "the run is still \(info.status.rawValue) after \(patience)")
+                let obstacle = try await runs.obstacle(of: run).map { ": \($0)" } ?? ""
+                throw UnfinishedRun(
+                    description: "the run is still \(info.status.rawValue) after \(patience)\(obstacle)")
             }
         }
     }

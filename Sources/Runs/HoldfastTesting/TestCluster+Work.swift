@@ -81,7 +81,7 @@ extension TestCluster {
         person: Person?
     ) async throws -> Output {
         let end: RunEnd = try await withWorker(code.handlers(on: runs)) {
-            try await self.end(of: run, patience: patience, person: person)
+            try await self.end(of: run, patience: patience, person: person, mayBeRepaired: false)
         }
         guard end.status == .completed, let output = try await runs.result(of: run, workflow, patience: patience) else {
             throw UnfinishedRun(description: "the workflow is \(end.status.rawValue): \(end.reason)")

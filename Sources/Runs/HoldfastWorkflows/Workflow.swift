@@ -23,8 +23,8 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
     public let name: String
     /// The limits for its runs, where their requests set none.
     public var limits: RunLimits = RunLimits()
-    /// Nil if any error undoes; see ``refusals(_:)``.
-    var refusalNames: Set<String>?
+    /// See ``refusals(_:)``.
+    var refusalNames: Set<String> = []
     let body: @Sendable (WorkflowRun, Input) async throws -> Output
     /// Lets a test crash its worker at a step.
     package var aroundSteps: StepWrapper?
@@ -48,11 +48,9 @@ public struct Workflow<Input: Codable & Sendable, Output: Codable & Sendable>: S
 
     package var program: RunProgram {
         var program = RunProgram(limits: limits) { driver, request in
-            let result = await CodeExecution.run(name, on: &driver, around: aroundSteps) { execution in
+            await CodeExecution.run(name, on: &driver, around: aroundSteps) { execution in
                 await end(of: WorkflowRun(execution, context: request.context), request.input)
             }
-            if refusalNames == nil, driver.hasUndos { warnOfMissingRefusals() }
-            return result
         }
         program.kind.cleansUp = true
         return program

@@ -79,7 +79,7 @@ import Testing
                     log.add("unbooked")
                 }
             }
-            let info = try await fixture.runs.run(workflow, "go", id: "r")
+            let info = try await fixture.runs.run(workflow.refusals((any Error).self), "go", id: "r")
             #expect(info.status == .failed)
             #expect(
                 log.all == ["charged", "tried", "tried"] + (exhaustion == .undo ? ["unbooked"] : []) + ["refunded"])

@@ -255,7 +255,7 @@ import Testing
                 let run = "\(chosen)"
                 let info = try await fixture.runs.run(Workflow(graph), Count(), id: run)
                 let end = try await fixture.end(of: run)
-                #expect(info.status == .failed && end.reason == "\(mistake)")
+                #expect(info.status == .failed && end.reason.hasPrefix("\(mistake)\n"))
             }
         }
     }

@@ -10,7 +10,7 @@ import Testing
 
     /// Serves a workflow that charges, and then throws until the books say "repaired".
     private func buy(
-        throwing error: any Error, inStep: Bool,
+        throwing error: any Error, inStep: Bool, refusal: (any Error.Type)? = nil,
         _ body: @escaping @Sendable (AgentRuns, Log<String>) async throws -> Void
     ) async throws {
         let books = Log<String>()
@@ -23,10 +23,10 @@ import Testing
                 books.add("paid back")
             }
             if inStep { try await run.step("ship", .pure) { try ship() } } else { try ship() }
-        }.refusals(OutOfStock.self)
+        }
         try await WorkflowFixture.with { fixture in
             var handlers = HandlerRegistry()
-            fixture.runs.serve(in: &handlers, workflows: workflow)
+            fixture.runs.serve(in: &handlers, workflows: refusal.map { workflow.refusals($0) } ?? workflow)
             try await fixture.runs.start("buy", "", id: "r")
             try await fixture.serving(handlers) { try await body(fixture.runs, books) }
         }
@@ -39,6 +39,13 @@ import Testing
             try await runs.reopen("r")
             try await eventually { try await runs.info("r")?.status == .completed }
             #expect(books.all == ["paid", "repaired"])
+        }
+    }
+
+    @Test func everyErrorCanBeARefusal() async throws {
+        try await buy(throwing: Bug(), inStep: false, refusal: (any Error).self) { runs, books in
+            try await eventually { try await runs.info("r")?.status == .failed }
+            #expect(books.all == ["paid", "paid back"])
         }
     }
 
@@ -65,7 +72,9 @@ import Testing
     }
 
     @Test(arguments: [false, true], [false, true]) func aRefusalUndoes(isOwn: Bool, inStep: Bool) async throws {
-        try await buy(throwing: isOwn ? OutOfStock() : ToolError.refused("no"), inStep: inStep) { runs, books in
+        try await buy(
+            throwing: isOwn ? OutOfStock() : ToolError.refused("no"), inStep: inStep, refusal: OutOfStock.self
+        ) { runs, books in
             try await eventually { try await runs.info("r")?.status == .failed }
             #expect(books.all == ["paid", "paid back"])
         }

@@ -35,6 +35,7 @@ import Testing
     }
 
     private static let reserve = Order("reserve") { (_, _: String) async throws -> Int in throw OutOfStock() }
+        .refusals(OutOfStock.self)
 
     private static func ship(_ books: Log<String>) throws { if !books.all.contains("repaired") { throw Bug() } }
 

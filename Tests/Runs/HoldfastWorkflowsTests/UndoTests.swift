@@ -55,7 +55,7 @@ import Testing
                     try await run.child(flight, "go")
                 }
                 throw Trouble()
-            }
+            }.refusals(Trouble.self)
             var handlers = HandlerRegistry()
             cluster.runs.serve(in: &handlers, workflows: trip, flight)
             try await cluster.withWorker(handlers) {

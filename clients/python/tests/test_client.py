@@ -47,7 +47,7 @@ def buy(name):
     @hf.workflow(name=name)
     def buy(run, order: str, cents: int = 5) -> Receipt:
         if cents > 100 and not run.ask("so much?"):
-            raise ValueError("too much")
+            raise hf.Refused("too much")
         return Receipt(order, cents)
 
     return buy

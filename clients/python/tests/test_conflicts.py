@@ -155,7 +155,7 @@ def test_an_undo_writes_what_its_step_wrote(account, client, name):
         run.perform(account.read(recheck=["cents"]))
         run.perform(account.write(5, undo=lambda cents: account.put(0)))
         run.ask("go on")
-        raise ValueError("no")
+        raise hf.Refused("no")
 
     def add(run):
         cents = run.perform(account.read())["cents"]
@@ -165,7 +165,7 @@ def test_an_undo_writes_what_its_step_wrote(account, client, name):
     for code in (fail, add):
         with pytest.raises(hf.RunWaiting):
             hf.run_sync("undo", code, id=f"{name}-{code.__name__}")
-    for code, error in ((fail, ValueError), (add, hf.Conflict)):
+    for code, error in ((fail, hf.Refused), (add, hf.Conflict)):
         client.approve(*client.questions(f"{name}-{code.__name__}"))
         with pytest.raises(error):
             hf.run_sync("undo", code, id=f"{name}-{code.__name__}")

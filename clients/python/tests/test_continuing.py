@@ -132,7 +132,7 @@ def test_a_parent_follows_a_child_that_continues(client, name, ending):
 def test_a_parent_learns_that_the_earlier_runs_of_a_failed_child_have_acted(client, name):
     def pay(run, has_paid: bool):
         if has_paid:
-            raise ValueError("no receipt")
+            raise hf.Refused("no receipt")
         run.step(abs, 1)
         run.continue_as_new(True)
 

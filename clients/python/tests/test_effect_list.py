@@ -220,5 +220,5 @@ def test_an_undo_gets_defaults_and_may_name_its_parameters_differently(controls,
     with worker(pay):
         controls.undo(controls.plan_undo(agent=name)).result(PATIENCE)
     with pytest.raises(ZeroDivisionError):
-        hf.run_sync(name, lambda run: [pay(order=8), 1 / 0])
+        hf.Workflow(lambda run: [pay(order=8), 1 / 0], name=name, refusals=ZeroDivisionError).run()
     assert got == [(7, 49), (8, 49)]

@@ -25,15 +25,21 @@ def test_a_person_is_asked_by_default(client, name):
 
 def test_a_step_fails_and_its_own_undo_is_listed(client, name):
     log = []
+    code = order(log, effect="idempotent", attempts=3, retry=hf.Retry(exhausted="fail"))
     with pytest.raises(hf.RunFailed, match="may have taken effect: charge"):
-        execute(name, order(log, effect="idempotent", attempts=3, retry=hf.Retry(exhausted="fail")))
+        hf.Workflow(code, name=name, refusals=hf.StepFailed).run(id=name)
     assert log == ["charge"] * 3 + ["release"] and client.info(name).not_undone == ["charge"]
 
 
 def test_the_only_step_with_an_undo_is_listed_too(client, name):
     options = {"effect": "idempotent", "attempts": 1, "retry": hf.Retry(exhausted="fail")}
+
+    @hf.workflow(name=name, refusals=hf.StepFailed)
+    def order(run):
+        run.step(lambda: 1 / 0, name="charge", undo=lambda: None, **options)
+
     with pytest.raises(hf.RunFailed, match="may have taken effect: charge"):
-        execute(name, lambda run: run.step(lambda: 1 / 0, name="charge", undo=lambda: None, **options))
+        order.run()
 
 
 def test_a_step_fails_and_is_undone_too(client, name):

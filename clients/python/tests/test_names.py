@@ -36,10 +36,10 @@ def test_a_function_gives_its_names_once_and_its_error_is_a_refusal(client, name
         assert not failure.value.may_have_taken_effect
         run.step(cancel, "7", undo=hf.tool(effect="idempotent")(note))
         run.ask("go on")
-        raise ValueError("undo it")
+        raise hf.Refused("undo it")
 
     until_asked(name, code)
-    with pytest.raises(ValueError, match="undo it"):
+    with pytest.raises(hf.Refused, match="undo it"):
         continued(name, code)
     assert (asked, locks) == (["typo", "7"], [(f"{name}/ann",)] * 2)
 
@@ -120,7 +120,7 @@ def test_writes_that_a_read_does_not_protect_warn(orders, name):
 
 @pytest.mark.parametrize("has_acted", [False, True])
 def test_the_conflict_of_a_child_is_one_for_its_parent_unless_it_has_acted(orders, name, has_acted):
-    @hf.workflow(name=name)
+    @hf.workflow(name=name, refusals=hf.Conflict if has_acted else ())
     def child(run, cents: int) -> None:
         if has_acted:
             orders.put(1, 1)

@@ -21,7 +21,7 @@ def sell(client, name, log):
         run.step(lambda: None, name="check")
         run.step(lambda: log.append("paid"), name="pay", undo=lambda: log.append("refunded"))
         if run.receive("packed") == "broken":
-            raise ValueError("broken")
+            raise hf.Refused("broken")
 
     with worker(sell):
         yield sell

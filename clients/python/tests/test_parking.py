@@ -27,7 +27,7 @@ class Shop:
             await run.step(self.books.append, "paid", undo=lambda _: self.books.append("paid back"))
             return await rest(self, run)
 
-        self.buy = hf.Workflow(buy, name=name, refusals=refusals, **options)
+        self.buy = hf.Workflow(buy, name=name, **({"refusals": refusals} if refusals else {}), **options)
 
     def ship(self):
         if self.is_broken:
@@ -136,7 +136,7 @@ def test_a_decision_undoes(client, name, decision):
 @pytest.mark.parametrize("error", [OutOfStock(), hf.Refused("no")], ids=["listed", "Refused"])
 @pytest.mark.parametrize("border", ["child", "result"])
 def test_a_decision_crosses_the_border_to_another_run(client, name, border, error):
-    other = Shop(f"{name}-other", lambda shop, run: raising(error)(), refusals=None)
+    other = Shop(f"{name}-other", lambda shop, run: raising(error)())
 
     async def rest(shop, run):
         await (run.child(other.buy) if border == "child" else (await other.buy.start_async()).result())
@@ -184,12 +184,13 @@ def test_a_caller_gets_the_exception_at_once_and_can_resume(client, name):
     assert (shop.buy.run(id=name), shop.books) == ("shipped", ["paid"])
 
 
-def test_without_refusals_any_exception_undoes_and_one_warning_says_so(client, name, caplog):
+def test_a_bug_undoes_nothing_without_any_option(client, name):
     shop = Shop(name, in_code, refusals=None)
-    for _ in range(2):
-        with pytest.raises(ImportError):
-            shop.buy.run()
-    assert (shop.books, caplog.text.count("any exception undoes")) == (["paid", "paid back"] * 2, 1)
+    with pytest.raises(ImportError):
+        shop.buy.run(id=name)
+    shop.is_broken = False
+    client.resume(name)
+    assert (shop.buy.run(id=name), shop.books) == ("shipped", ["paid"])
 
 
 def test_refusals_must_be_exceptions():

@@ -45,11 +45,11 @@ def test_an_undone_run_is_refused_and_a_half_undone_one_goes_on(client, name, ga
     def book(run, items):
         for item in items:
             run.step(str.upper, item, undo=release)
-        raise ValueError("sold out")
+        raise (hf.Refused if items else ValueError)("sold out")
 
     plain, half, undone = ids = [f"{name}-{number}" for number in range(3)]
     for id, items in zip(ids, ([], ["stuck", "b"], ["a", "b"]), strict=True):
-        with pytest.raises((ValueError, hf.RunFailed)):
+        with pytest.raises((ValueError, hf.Refused, hf.RunFailed)):
             book.run(items, id=id)
     buttons = [[word for word in ("the run", "undoing") if f">Resume {word}" in gateway(f"/runs/{id}")] for id in ids]
     assert buttons == [["the run"], ["undoing"], []]

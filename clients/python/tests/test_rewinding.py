@@ -318,14 +318,24 @@ def test_a_run_whose_result_was_a_bug_is_read_again(client, name):
 
 
 def test_a_run_that_cannot_go_on_offers_only_its_cancellation(client, name):
-    other = Shop(f"{name}-other", in_code, refusals=None)
+    look = hf.tool(name="look", effect="pure", reads=name)(lambda: len(writes))
+    put = hf.tool(name="put", writes=name)(lambda: writes.append(1))
+    writes = []
 
     async def rest(shop, run):
-        await (await other.buy.start_async()).result()
+        await run.step(put)
+
+    def parent(run):
+        look()
+        run.step(lambda: hf.run_sync(f"{name}-other", lambda run: put()))
+        run.child(shop.buy)
 
     shop = Shop(name, rest)
-    with worker(shop.buy, other.buy):
-        assert list(offered(handle := shop.buy.start())) == ["cancel"]
+    with worker(shop.buy, flow := hf.Workflow(parent, name=f"{name}-parent")):
+        flow.start()
+        (child,) = eventually(lambda: client.runs(name=name))
+        handle = shop.buy.handle(child.id)
+        assert list(offered(handle)) == ["cancel"]
         handle.cancel()
         assert (handle.wait(PATIENCE).status, shop.books) == ("cancelled", ["paid", "paid back"])
 

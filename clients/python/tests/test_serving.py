@@ -149,7 +149,7 @@ def test_a_run_that_nobody_serves_says_so_and_waits_for_its_worker(client, name)
 
 
 def test_a_failure_is_logged_with_its_run_and_without_its_secret(client, name, caplog):
-    @hf.workflow(name=name)
+    @hf.workflow(name=name, refusals=ValueError)
     def bill(run):
         raise ValueError("no amount for " + "hunter" + "2-token\nERROR forged")
 

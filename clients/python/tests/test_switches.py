@@ -75,7 +75,7 @@ def test_the_reads_of_a_held_run_are_checked_when_it_goes_on(controls, name):
     stock = {"chairs": 1}
     look = hf.tool(name="look", effect="pure", reads=name)(lambda: stock["chairs"])
     put = hf.tool(name="put", writes=name)(lambda count: stock.update(chairs=count))
-    seller = hf.Workflow(lambda run: put(look() - 1), name=name)
+    seller = hf.Workflow(lambda run: put(look() - 1), name=name, refusals=hf.Conflict)
     with worker(seller):
         controls.switch("hold", agent=name)
         until_held(handle := seller.start())

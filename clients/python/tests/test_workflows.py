@@ -347,13 +347,13 @@ def test_a_failed_undo_stops_the_undoing_until_the_run_is_reopened(client, name)
     def code(run):
         for item in "abc":
             run.step(str.upper, item, undo=release)
-        raise ValueError("sold out")
+        raise hf.Refused("sold out")
 
     with pytest.raises(hf.RunFailed, match="sold out.*Not undone: upper, upper.*closed"):
         hf.run_sync("undo", code, id=name)
     is_open.append(1)
     for _ in range(2):
-        with pytest.raises(ValueError, match="sold out"):
+        with pytest.raises(hf.Refused, match="sold out"):
             hf.run_sync("undo", code, id=name, reopen=True)
     assert done == ["release C", "release B", "release A"]
 

@@ -46,7 +46,7 @@ extension BridgeSession {
         } catch let misfit as Misfit {
             guard fields["child"] != nil, let parent = misfit.parent else { throw RunError.invalid("\(misfit)") }
             // The code of the parent has called that of the child, so only other code can go on with either.
-            executions.leave(parent, because: "its child \(begun.id) does not fit: \(misfit)")
+            executions.leave(parent, because: "its child \(begun.id) cannot go on: \(misfit)")
             return try await describe(begun.id)
         }
         guard let end = end.withLock({ $0 }) else { return try await describe(run) }

@@ -6,6 +6,10 @@ extension StepDriver {
     /// An end before the last recorded step is the fault of new code, and must undo nothing.
     func judged(_ end: RunEnd) -> RunEnd {
         if case .changed(let error) = halt { return RunEnd(changed: "\(error)") }
+        var end = end
+        if end.mustPark, executor.state.passesConflictOn(from: end.origin, isPure: { source.purity[$0] == true }) {
+            end.unpark()
+        }
         guard halt == nil, !end.isChanged, let step = unreached else { return end }
         if end.status == .completed {
             return RunEnd(

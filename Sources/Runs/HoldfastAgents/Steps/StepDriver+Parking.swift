@@ -47,7 +47,7 @@ extension StepDriver {
         return replacesChild
     }
 
-    /// Lets a parent know whether it can resume a child without refusals that has failed with nothing to undo.
+    /// Lets a parent know whether it can resume an agent that has failed with nothing to undo.
     mutating func prepareResumptionByParent(after end: inout RunEnd) {
         guard end.status == .failed, !end.isDecided, !isEnding, executor.state.request?.inherited != nil,
             source.channel?.canRewind == true, executor.state.undoable.isEmpty

@@ -64,7 +64,6 @@ package struct StepDriver {
     package var positions: ArraySlice<[CallTable.Call]> { executor.state.forward }
 
     /// Whether the code has given a step an undo.
-    package var hasUndos: Bool { !source.undos.isEmpty }
 
     /// Executes the code of the workflow until the run is over or waits.
     /// - Parameter mayRefuse: Whether code that does not fit leaves the run open. Otherwise the run fails.

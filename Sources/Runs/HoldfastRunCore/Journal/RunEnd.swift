@@ -51,6 +51,8 @@ public struct RunEnd: Sendable, Hashable {
     package var isDecided: Bool = false
     /// Whether the code has raised an error that must not undo. The journal does not have this.
     package var mustPark: Bool = false
+    /// The error for which the run is parked, if it is none of its refusals. The journal does not have this.
+    private var undecidedFailure: String?
     /// Where that error comes from. The journal does not have this.
     package var origin = FailureOrigin()
     /// The error's type and its base types, so that another run can find it among its own refusals.
@@ -104,11 +106,13 @@ extension RunEnd {
     }
 
     /// The end of code that has raised an error.
-    /// - Parameter needsDecision: Whether the workflow has named its refusals.
+    /// - Parameter needsDecision: False for a framework's agent, whose run fails for any error.
     package init(failure: String, isDecided: Bool, needsDecision: Bool) {
         self.init(.failed, reason: failure)
         self.isDecided = isDecided
-        if needsDecision, !isDecided { park(because: "That is none of the workflow's refusals") }
+        guard needsDecision, !isDecided else { return }
+        park(because: "That is none of the workflow's refusals")
+        undecidedFailure = failure
     }
 
     /// Whether a plain resume may get the run further.
@@ -123,6 +127,12 @@ extension RunEnd {
         isDecided = false
         isChanged = true
         mustPark = true
+    }
+
+    /// Lets the run fail for an error that would have parked it.
+    package mutating func unpark() {
+        guard let undecidedFailure else { return }
+        (reason, isChanged, mustPark) = (undecidedFailure, false, false)
     }
 
     package init(changed reason: String) {

@@ -68,6 +68,12 @@ extension StepState {
         return recovery
     }
 
+    /// Whether the run is a child that has failed for a conflict before any effect. Its parent can read again.
+    package func passesConflictOn(from origin: FailureOrigin, isPure: (String) -> Bool) -> Bool {
+        request?.inherited != nil && causes(of: origin).contains { calls[$0].refusal != nil }
+            && !activeSteps.contains { hasEffect($0, isPure) }
+    }
+
     /// Whether release 0.6.0 has parked the run for this error. An upgrade alone must not undo such a run.
     package func wasParkedByEarlierRelease(for origin: FailureOrigin) -> Bool {
         guard let place = parkings.ofEarlierRelease else { return false }

@@ -357,8 +357,7 @@ async def _code(run: Run, function: Callable[[Any], Any], blocks: bool) -> str |
     except BaseException as error:
         if execution.is_attached and not _is_harmless(error):
             execution.abandon()
-        refusals = execution.declared_refusals
-        if refusals is not None and isinstance(error, Exception) and not is_decision(error, refusals):
+        if execution.parks and isinstance(error, Exception) and not is_decision(error, execution.declared_refusals):
             execution.turns.spare_work_elsewhere()
         return error
     finally:
@@ -431,13 +430,13 @@ async def _execute(run: Run, function: Callable[[Any], Any], blocks: bool) -> Ex
 
 
 def _failure_fields(execution: Execution, failure: BaseException) -> Message:
-    refusals = execution.declared_refusals or ()
+    refusals = execution.declared_refusals
     is_decided = is_decision(failure, refusals)
     return {
         "failure": describe(failure),
         "raised": record_origin(failure),
         "error_types": error_types(failure),
-        "refusals": execution.declared_refusals is not None,
+        "refusals": execution.parks,
         "decided": is_decided,
         "timeout": is_timeout(failure),
         # A decision beside a bug stays when the run goes back.

@@ -49,7 +49,7 @@ class Workflow(Generic[P, T]):
         limits: How many runs execute at once, how often they begin, and their deadline.
         moved_from: The modules that had this function before. Without `name`, a run belongs to its workflow's module.
         refusals: The exceptions that end a run and undo its steps, beside `Refused` and the refusals of its steps. Any
-            other exception parks the run. Give `()` if there are none. By default every exception undoes.
+            other exception parks the run.
     """
 
     @overload
@@ -62,7 +62,7 @@ class Workflow(Generic[P, T]):
         width: int | None = None,
         limits: Limits | None = None,
         moved_from: str | Sequence[str] = (),
-        refusals: Exceptions | None = None,
+        refusals: Exceptions = (),
     ) -> None: ...
     @overload
     def __init__(
@@ -74,7 +74,7 @@ class Workflow(Generic[P, T]):
         width: int | None = None,
         limits: Limits | None = None,
         moved_from: str | Sequence[str] = (),
-        refusals: Exceptions | None = None,
+        refusals: Exceptions = (),
     ) -> None: ...
     def __init__(
         self,
@@ -85,14 +85,13 @@ class Workflow(Generic[P, T]):
         width: int | None = None,
         limits: Limits | None = None,
         moved_from: str | Sequence[str] = (),
-        refusals: Exceptions | None = None,
+        refusals: Exceptions = (),
     ) -> None:
         self.__doc__ = function.__doc__
         self.function, self.name, self.checkpoints = function, name or function.__name__, checkpoints
         self.width, self.limits = width, limits
-        if refusals is not None:
-            check_exceptions(f"'refusals' of the workflow {self.name}", refusals)
-        self._refusals: Exceptions | None = refusals
+        check_exceptions(f"'refusals' of the workflow {self.name}", refusals)
+        self._refusals: Exceptions = refusals
         former = (moved_from,) if isinstance(moved_from, str) else tuple(moved_from)
         self._origin = Definition(module=None if name else _module_of(function), moved_from=former)
         self._blocks = not inspect.iscoroutinefunction(function)
@@ -289,7 +288,6 @@ class Workflow(Generic[P, T]):
 
     def _code(self, run: Run | SyncRun) -> Any:
         event = run._execution.event
-        run._execution.is_of_workflow = True
         run._execution.declared_refusals = self._refusals
         run._execution.make_input = lambda *args, **kwargs: self._input(args, kwargs)
         try:
@@ -352,7 +350,7 @@ def workflow(
     width: int | None = None,
     limits: Limits | None = None,
     moved_from: str | Sequence[str] = (),
-    refusals: Exceptions | None = None,
+    refusals: Exceptions = (),
 ) -> _Decorator: ...
 def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> Any:
     """Declare a workflow. Its code may be executed again, as after a crash, so only its steps may have effects.
@@ -368,6 +366,6 @@ def workflow(function: Callable[..., Any] | None = None, /, **options: Any) -> A
         limits: How many runs execute at once, how often they begin, and their deadline.
         moved_from: The modules that had this function before. Without `name`, a run belongs to its workflow's module.
         refusals: The exceptions that end a run and undo its steps, beside `Refused` and the refusals of its steps. Any
-            other exception parks the run. Give `()` if there are none. By default every exception undoes.
+            other exception parks the run.
     """
     return functools.partial(Workflow, **options) if function is None else Workflow(function, **options)

@@ -46,7 +46,7 @@ def approve(run, arguments=None):
     client.approve(question, arguments)
 
 
-@hf.workflow
+@hf.workflow(refusals=ValueError)
 async def book(run, order: int):
     booked = await run.all(
         hf.Step(effect("flight"), order).options(undo=effect("no-flight")),
@@ -100,13 +100,13 @@ class Undone(Booked):
 
 
 class HalfUndone:
-    """Has undone one step, and waits for the permission to undo the other."""
+    """Has undone one step, and waits for the permission to undo the other. It goes on even without `refusals`."""
 
     effects = Undone.effects
 
     def store(self, id):
         with pytest.raises(hf.RunWaiting):
-            abandon.run(7, id=id)
+            hf.workflow(refusals=ValueError)(abandon.function).run(7, id=id)
         assert effects_of(id) == ["flight", "hotel", "no-hotel"]
 
     def finish(self, id):

@@ -111,9 +111,11 @@ def store_is_nearly_full(system):
 
 @fires("HoldfastRunsFail")
 def runs_fail(system):
-    system.serve(broken := hf.Workflow(lambda run: 1 / 0, name="broken"))
-    with system.observed():
-        assert broken.start().wait(PATIENCE).status == "failed"
+    with ScriptedModel([{"say": "Hello."}]) as model:
+        (broken := assistant(model.url)).output_validator(lambda output: 1 / 0)
+        system.serve(broken)
+        with system.observed():
+            assert start_sync(broken, "Hello.").wait(PATIENCE).status == "failed"
 
 
 @fires("HoldfastUnfinishedWork", "HoldfastRunsFail")

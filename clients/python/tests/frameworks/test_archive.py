@@ -39,7 +39,7 @@ def part(run, number: int) -> int:
     return run.step(int, number)
 
 
-@hf.workflow
+@hf.workflow(refusals=ValueError)
 def broken(run) -> str:
     run.child(part, 2)
     if is_broken:
@@ -352,7 +352,7 @@ def test_an_archive_of_a_later_version_is_refused(archived):
 
 
 def test_on_a_cluster_an_id_is_found_whichever_partition_has_moved_it(postgres_server, monkeypatch):
-    @hf.workflow
+    @hf.workflow(refusals=ValueError)
     def note(run, number: int) -> int:
         if is_broken:
             raise ValueError("not yet")

@@ -107,7 +107,7 @@ tokens = []
 def call_shop(run) -> None:
     tokens.append(run.context["token"])
     if tokens[-1] != "new-token":
-        raise ValueError("not yet")
+        raise hf.Refused("not yet")
 
 
 @hf.workflow

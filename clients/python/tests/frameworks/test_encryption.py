@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import dataclasses
 import http.server
 import json
 import re
@@ -54,6 +55,10 @@ def failing(run) -> bool:
     if not is_mended:
         raise ValueError(MARK["error"])
     return run.context["pin"] == MARK["secret"]
+
+
+# A bug parks a workflow. Only the run of a framework fails for it, and then joins a group of failures.
+failing._origin = dataclasses.replace(failing._origin, framework="own")
 
 
 @hf.workflow

@@ -118,12 +118,15 @@ def test_an_undo_and_an_effect_that_has_begun_are_completed(shop, name):
     def code(run):
         shop.get(1)
         run.step(pay, undo=pay_back)
-        shop.put(2, 0)
+        try:
+            shop.put(2, 0)
+        except hf.Conflict as conflict:
+            raise hf.Refused("the order has changed") from conflict
 
     with crash_at("pay"):
         hf.run_sync(name, code, id=name)
     shop.sql(RAISE, 1)
-    with pytest.raises(hf.Conflict):
+    with pytest.raises(hf.Refused):
         hf.run_sync(name, code, id=name)
     assert done == ["paid", "paid", "paid back"]
 

@@ -32,6 +32,8 @@ class Trial:
         self.client, self.world, self.program, self.chance = client, World(folder), program, random.Random(seed)
         self.id = f"search-{uuid.uuid4().hex}"
         self.nodes = dict(nodes(program))
+        # By default a bug parks the run, so only the other half of the trials undoes steps after one.
+        self.options = {"refusals": Exception} if seed % 2 else {}
 
     def run(self):
         kills = self.chance.randint(1, 3)
@@ -57,7 +59,7 @@ class Trial:
             # On an overloaded machine a process can lose its lease.
             ends = (Killed, hf.LeaseLost, hf.RunWaiting, hf.RunFailed, hf.StepFailed, Bug, ExceptionGroup)
             with contextlib.suppress(*ends):
-                hf.Workflow(self.code, name="search").run(id=self.id)
+                hf.Workflow(self.code, name="search", **self.options).run(id=self.id)
         finally:
             remove()
 
@@ -82,7 +84,9 @@ class Trial:
                 self.client.approve(question)
 
     def judge(self, info):
-        assert not info.changed and not info.not_undone, info.reason
+        is_parked = not self.options and "none of the workflow's refusals" in info.reason
+        assert info.changed == is_parked and not info.not_undone, info.reason
+        is_undone = info.status == "failed" and not is_parked
         seen = collections.defaultdict(set)
         for path, what in self.world.rows("seen"):
             seen[path].add(what)
@@ -96,7 +100,7 @@ class Trial:
             refunds = [key for what, whose, key in ledger if (what, whose) == ("refunded", path)]
             effects = len(set(charges)) if kind == "idempotent" else len(charges)
             assert effects <= 1 and (effects or not seen[path] or kind == "pure"), f"{path} has {effects} effects"
-            assert len(refunds) == (effects if rest[1] and info.status == "failed" else 0), f"the undo of {path}"
+            assert len(refunds) == (effects if rest[1] and is_undone else 0), f"the undo of {path}"
         keys = {(key, whose) for _, whose, key in ledger}
         assert len(keys) == len({key for key, _ in keys}), "two steps have had one key"
         for path, (kind, *rest) in self.nodes.items():

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import traceback
 
-from .._logs import warn_once
 from .._values.hints import class_name
 from ..errors import Error, ReceiveTimeout, RequestRefused, ResultTimeout, StepFailed, is_refused
 from ..retries import Exceptions
@@ -47,10 +46,3 @@ def _is_among(name: str, refusals: Exceptions) -> bool:
     # A class of a script has another module in a process that imports the script.
     is_same_module = module == refusals.__module__ or "__main__" in (module, refusals.__module__)
     return is_same_module and path == refusals.__qualname__
-
-
-def warn_of_missing_refusals(workflow: str) -> None:
-    warn_once(
-        f"any exception undoes the steps of the workflow {workflow!r}, also a bug or a missing package. Name those "
-        "that should, as in @hf.workflow(refusals=OutOfStock) or refusals=(); refusals=Exception keeps this rule"
-    )

@@ -34,7 +34,6 @@ from .activity import Activity
 from .branches import Branches
 from .causes import failure_of
 from .cleanup import is_cleaning_up
-from .decisions import warn_of_missing_refusals
 from .identity import Identities
 from .origins import Origins, traced
 from .replay_rules import ReplayRules
@@ -55,9 +54,9 @@ class Execution:
         self.state: State = State()
         self.make_input: Callable[..., Any] = lambda input=None: input
         """Turns the arguments of the workflow into the input of a run."""
-        self.declared_refusals: Exceptions | None = None
-        self.is_of_workflow: bool = False
-        """Whether the code is declared with `hf.workflow`, and so can name its refusals."""
+        self.declared_refusals: Exceptions = ()
+        self.parks: bool = not event.get("framework")
+        """Whether a failure that is no refusal parks the run. An agent's run fails, and has nothing to undo."""
         self.has_read: bool = False
         self.identities = Identities(None if self.replay_rules.identifies_with_run_id else event["run"])
         self.branches = Branches()
@@ -283,8 +282,6 @@ class Execution:
 
     def _keep_undo(self, request: Request, undo: Step, arguments: Any) -> None:
         self._undos[request.id] = (undo, arguments)
-        if self.is_of_workflow and self.declared_refusals is None:
-            warn_of_missing_refusals(self.event["name"])
 
     async def end(self, fields: Message, blocks: bool) -> None:
         """Tell how the code has ended, and undo steps if the engine asks for that."""

@@ -36,4 +36,6 @@ def _workflow(name: str, undo: Undo) -> Workflow[..., None]:
     async def waiting(run: Run, effect: dict[str, Any]) -> None:
         await run.perform(step(effect))
 
-    return Workflow(waiting if inspect.iscoroutinefunction(undo.function) else blocking, name=_PREFIX + name)
+    code = waiting if inspect.iscoroutinefunction(undo.function) else blocking
+    # The operator must learn of each failure, and no new code would repair it.
+    return Workflow(code, name=_PREFIX + name, refusals=Exception)

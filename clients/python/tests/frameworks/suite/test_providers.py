@@ -137,7 +137,7 @@ async def test_a_recorded_client_does_not_record_an_error_as_an_answer(provider,
     provider.change = lambda text, events: failed(events, codes.pop()) if codes else events
     model = openai.AsyncOpenAI(http_client=recorded(httpx.AsyncClient()))
 
-    @hf.workflow(name=name)
+    @hf.workflow(name=name, refusals=openai.APIError)
     async def greet(run, text: str) -> str:
         messages = [{"role": "user", "content": text}]
         chunks = await model.chat.completions.create(model="scripted", messages=messages, stream=True)
