@@ -41,7 +41,7 @@ def outage(program: str, count: int, seconds: int) -> list[str]:
     with local_servers.postgresql() as url, psycopg.connect(url, autocommit=True) as admin, new_store(program) as store:
         postgres.install(admin)
         admin.execute("CREATE TABLE ledger (id int PRIMARY KEY); CREATE ROLE shop SUPERUSER NOLOGIN")
-        database = postgres.Database(url.replace("postgres@", "shop@"), strict=True)
+        database = postgres.Database(url.replace("postgres@", "shop@"))
 
         @database.write
         def book(connection: Any, number: int) -> None:

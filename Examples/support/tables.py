@@ -8,7 +8,7 @@ from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column, sessionmaker
 
 engine = create_engine(os.environ["SHOP_DATABASE"], pool_pre_ping=True)
 sessions = sessionmaker(engine)
-shop = postgres.Database(sessions, strict=True)
+shop = postgres.Database(sessions)
 
 
 class Table(DeclarativeBase):

@@ -23,7 +23,7 @@ def add_under_lock(session: Any, id: int) -> None:
 def measure(client: Any, url: str, observer: Any, runs: int, reads: int, seconds: float) -> tuple[float, float]:
     """Return the writes a second, and the share of samples in which the commit lock was held."""
     engine = sa.create_engine(url, pool_size=2 * runs)
-    bank = postgres.Database(engine, strict=True)
+    bank = postgres.Database(engine)
     read, write = bank.read(get), bank.write(add_under_lock)
     commits: list[float] = []
     start = time.monotonic() + 2  # The runs first make their reads, and open their connections.

@@ -83,7 +83,7 @@ def main() -> None:
         cluster = stack.enter_context(local_servers.holdfast(options.holdfast))
         url = stack.enter_context(local_servers.postgresql()).replace("postgresql:", "postgresql+psycopg:")
         client = stack.enter_context(hf.Client(cluster.nodes, cluster.store, program=options.holdfast))
-        bank = postgres.Database(engine := create_tables(url), strict=True)
+        bank = postgres.Database(engine := create_tables(url))
         stack.callback(engine.dispose)
         write, read, read_all = bank.write(add), bank.read(get), bank.read(total)
 

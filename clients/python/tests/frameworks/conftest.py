@@ -91,7 +91,7 @@ def open_shop(cluster, postgres_server, shop_database):
 
         def open(kind, port=5432, **choices):
             url = f"postgresql://postgres@/shop?host={postgres_server.directory}&port={port}"
-            shops.callback((shop := Shop(kind, url, shop_database, **choices)).close)
+            shops.callback((shop := Shop(kind, url, shop_database, **{"strict": False} | choices)).close)
             return shop
 
         yield open

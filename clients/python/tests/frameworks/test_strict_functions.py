@@ -68,7 +68,7 @@ def test_an_error_is_a_conflict_if_the_reads_have_changed(open_shop, kind, has_c
 def test_without_strict_a_lock_is_warned_of_and_another_level_still_checks_reads(open_shop, caplog):
     shop = open_shop("psycopg")
     assert step(SQLTools(shop.database, "psycopg").change, [LOCK, LEVEL]) == [["serializable"]]
-    assert 'isolation="read committed"' in caplog.text and caplog.text.count("or strict=False") == 1
+    assert 'isolation="read committed"' in caplog.text and caplog.text.count("remove strict=False") == 1
     change = SQLTools(shop.database, "psycopg", isolation="read committed").change
     assert step(change, [LEVEL]) == [["read committed"]]
     with ThreadPoolExecutor() as thread, psycopg.connect(shop.url) as request:

@@ -1,6 +1,6 @@
 """Shared state in PostgreSQL, with psycopg 3, SQLAlchemy or Django: transaction steps, fences and idempotency keys.
 
-    shop = postgres.Database(engine, strict=True)
+    shop = postgres.Database(engine)
 
     @shop.write
     def credit(session: Session, id: int, cents: int) -> None:

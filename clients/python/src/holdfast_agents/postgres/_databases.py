@@ -111,7 +111,7 @@ class _Declared:
 class BaseDatabase:
     _passes_handle: ClassVar[bool]
 
-    def __init__(self, driver: Driver, strict: bool | None, setup: Callable[[Any], Any] | None) -> None:
+    def __init__(self, driver: Driver, strict: bool, setup: Callable[[Any], Any] | None) -> None:
         self._driver = driver
         self._strict = strict
         self._readers: dict[str, Reader] = {}
@@ -132,7 +132,7 @@ class BaseDatabase:
             return functools.partial(self._read, name=name, compare=compare, strict=strict, browsing=browsing, **rules)
         name = name or function.__name__
         if strict and not self._strict:
-            raise Invalid(f"the read {name} can be strict only if its database has strict=True")
+            raise Invalid(f"the read {name} cannot be strict, because its database has strict=False")
         if browsing and (strict is False or not self._strict):
             raise Invalid(f"the read {name} has browsing=True, which needs a strict database and replaces strict=False")
         declared = self._declared(function, name)
@@ -140,7 +140,7 @@ class BaseDatabase:
         if known is not None and _origin(known.function) != _origin(function):
             raise Invalid(f"this database has two reads named {name}: give one of them another name=…")
         compared = [compare] if isinstance(compare, str) else list(compare)
-        is_strict = bool(self._strict) and strict is not False
+        is_strict = self._strict and strict is not False
         reader = self._readers[name] = Reader(name, function, declared.invoke, compared, is_strict, browsing)
         declared.transact = functools.partial(self._transactions.read, reader)
         if rules["timeout"] is None:  # Any policy would also repeat the attempts that exceed the user's own limit.
@@ -155,9 +155,9 @@ class BaseDatabase:
         name = name or function.__name__
         if isolation is not None and isolation not in MODES:
             raise Invalid(f"the isolation of {name} must be one of {', '.join(map(repr, MODES))}, not {isolation!r}")
-        rules |= {"must_read": _required_readers(name, must_read), "tags": _tags(bool(self._strict))}
+        rules |= {"must_read": _required_readers(name, must_read), "tags": _tags(self._strict)}
         declared = self._declared(function, name)
-        writer = Writer(name, function, declared.invoke, self._readers, bool(self._strict), isolation)
+        writer = Writer(name, function, declared.invoke, self._readers, self._strict, isolation)
         declared.transact = functools.partial(self._transactions.write, writer)
         retry = _UntilAnswered(total_time=_THIRTY_DAYS)
         tool = Tool(declared.as_function(), name=name, effect="idempotent", retry=retry, **rules)
@@ -168,12 +168,6 @@ class BaseDatabase:
         if isinstance(function, Tool):
             raise Invalid(f"{name} has @hf.tool already: give its rules to read or write instead")
         self._require_kind(function, name)
-        if self._strict is None:
-            self._strict = False
-            _log.warning(
-                "a Database checks a read only if a write touches the same data. Give it strict=True to have every "
-                "read checked, or strict=False to keep this rule without the warning"
-            )
         return _Declared(self, function, name)
 
     def _require_kind(self, function: Callable[..., Any], name: str) -> None:
@@ -205,13 +199,13 @@ class Database(BaseDatabase):
         source: For SQLAlchemy, an engine or a `sessionmaker`, blocking or async. For psycopg, a URL or a pool of
             `psycopg_pool`. With a URL, the first tool decides whether all are blocking or async.
         strict: True checks every read of an author before each of its effects. False checks a read only if a write
-            touches the same rows or tables, and so does the default, with a warning.
+            touches the same rows or tables.
         setup: Gets the connection at the beginning of each transaction of a tool, to set a tenant or a role.
     """
 
     _passes_handle = True
 
-    def __init__(self, source: Any, *, strict: bool | None = None, setup: Callable[[Any], Any] | None = None) -> None:
+    def __init__(self, source: Any, *, strict: bool = True, setup: Callable[[Any], Any] | None = None) -> None:
         if isinstance(source, str) or is_of(source, "psycopg_pool", "ConnectionPool", "AsyncConnectionPool"):
             super().__init__(PsycopgDriver(source), strict, setup)
         elif (
@@ -351,7 +345,7 @@ class DjangoDatabase(BaseDatabase):
     _passes_handle = False
 
     def __init__(
-        self, using: str = "default", *, strict: bool | None = None, setup: Callable[[Any], Any] | None = None
+        self, using: str = "default", *, strict: bool = True, setup: Callable[[Any], Any] | None = None
     ) -> None:
         from ._django import DjangoDriver
 

@@ -227,7 +227,7 @@ class Write:
         if shows_locks and not writer.is_strict and writer.isolation is None:
             warn_once(
                 f"{writer.name} takes locks of its own, but at SERIALIZABLE its snapshot is older than they are: give "
-                'it isolation="read committed", or give its database strict=True'
+                'it isolation="read committed", or remove strict=False from its database'
             )
         if level.is_final:
             return True
