@@ -80,7 +80,8 @@ import Testing
         let asked = try #require(try JSONValue(text: open.output).array?.first?["asked"]?.string)
         let answer = ["agent", "approve", call, "--result", #"{"paid": true}"#] + servers
         let other = try await Invocation.run(answer + ["--asked", "2026-01-31T09:30:00.123456Z"])
-        #expect(other.status != .exited(0) && other.error.contains("asks again about \(call)"), "\(other.error)")
+        #expect(
+            other.status != .exited(0) && other.error.contains("\(call) is not the newest question"), "\(other.error)")
         let settled = try await Invocation.run(answer + ["--asked", asked])
         #expect(settled.status == .exited(0), "\(settled.error)")
     }

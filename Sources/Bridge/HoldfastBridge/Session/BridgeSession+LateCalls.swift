@@ -51,6 +51,6 @@ extension Peer.Call {
     fileprivate func isSubject(of approval: RunApproval) -> Bool {
         guard case .unknownOutcome = approval.question.reason else { return false }
         let id = "\(context.runID):\(context.step):\(context.index)"
-        return approval.id == id && approval.question.arguments.text == arguments.text
+        return approval.call == id && approval.question.arguments.text == arguments.text
     }
 }

@@ -88,8 +88,7 @@ struct AgentApprove: AsyncParsableCommand {
         discussion: """
             If the outcome of the call is unknown, approving repeats it under the same idempotency key. If you know \
             that the call took effect, give its --result instead. The first decision counts; repeating the same \
-            decision is harmless, unless the run has asked again. Programs give --asked, so that their decision never \
-            counts for a later question about the call.
+            decision is harmless, because a later question about the call has another id.
 
             Give --arguments and --result \(GivenJSON.help).
 
@@ -102,7 +101,7 @@ struct AgentApprove: AsyncParsableCommand {
               holdfast agent approve pay-7:2:0 --result '{"paid": true}'
             """)
 
-    @Argument(help: "The call's id, as 'holdfast agent approvals' shows it.")
+    @Argument(help: "The question's id, as 'holdfast agent approvals' shows it.")
     var id: String
 
     @Option(help: ArgumentHelp("Make the call with these arguments instead of the model's.", valueName: "json"))
@@ -158,7 +157,7 @@ struct AgentDeny: AsyncParsableCommand {
               holdfast agent deny pay-7:2:0 --reason "Bob was paid yesterday."
             """)
 
-    @Argument(help: "The call's id, as 'holdfast agent approvals' shows it.")
+    @Argument(help: "The question's id, as 'holdfast agent approvals' shows it.")
     var id: String
 
     @Option(help: ArgumentHelp("The reason for the model.", valueName: "text"))
@@ -182,8 +181,8 @@ struct AgentDeny: AsyncParsableCommand {
 struct QuestionOption: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Answer only the question of this time, as 'holdfast agent approvals --json' shows it. Default: the newest "
-                + "question about the call.", valueName: "time"),
+            "Answer only the question of this time, as 'holdfast agent approvals --json' shows it.",
+            valueName: "time"),
         transform: { text in
             if let time = WallTime(rfc3339: text) { return time }
             throw ValidationError("\(text) is not a time such as 2026-01-31T09:30:00.123456Z.")

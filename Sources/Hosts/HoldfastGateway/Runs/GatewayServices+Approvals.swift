@@ -82,7 +82,7 @@ extension GatewayServices {
             length: 1...40,
             description: "`asked` of the question. The answer then does not count for a later one about this call."))
 
-    /// - Parameter time: When the question was asked, as clients get it. Nil answers the newest one about the call.
+    /// - Parameter time: When the question was asked, as clients get it. Nil lets the id say which one is meant.
     /// - Returns: false if another person must give the same answer.
     func decide(
         _ approval: String, asked time: String?, _ verdict: RunDecision.Verdict, by caller: Caller

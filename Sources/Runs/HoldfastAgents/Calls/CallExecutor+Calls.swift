@@ -231,7 +231,7 @@ extension CallExecutor {
         let place: CallPlace = state.calls.place(index)
         var marks: [EntryMark] = []
         switch (entry.event, state.calls[index].stage) {
-        case (.asked, _): marks = [.opensQuestion(place)]
+        case (.asked(_, let question), _): marks = [.opensQuestion(place, label: question.label(at: place))]
         case (.ended, .asking): marks = [.closesQuestion(place)]
         case (.deferred(_, let wait, let attempt), _):
             marks = try await store.follow(wait, for: run, at: state.calls.keyPlace(of: index), attempt: attempt)

@@ -72,7 +72,7 @@ extension CallExecutor {
                 var question: RunQuestion = state.calls.question(
                     context.index, orders[context.index], .unknownOutcome(loss.message))
                 question.lostActivations = loss.activations
-                record(.asked(place, question), marks: [.opensQuestion(place)])
+                record(.asked(place, question), marks: [.opensQuestion(place, label: question.label(at: place))])
             } else {
                 record(.deferred(place, wait, attempt: context.attempt))
                 recordOutage(of: context.index)

@@ -208,6 +208,7 @@ extension CallTable {
     package func question(_ index: Int, _ order: CallOrder, _ reason: RunQuestion.Reason) -> RunQuestion {
         let tool: AnyTool = order.tool
         var question: RunQuestion = RunQuestion(reason: reason, tool: tool.name, arguments: arguments(of: index, order))
+        question.number = questionCounts[place(index), default: 0] + 1
         question.approvers = tool.approval.approvers
         question.excludesStarter = tool.approval.excludesStarter
         if !order.isQuestion, order.mistake == nil {

@@ -154,6 +154,8 @@ package struct CallTable: Sendable {
     /// Whether the store has lost calls of this run. A key may then have been used for two different calls.
     private(set) var hasLostCalls: Bool = false
     private var rules = ReplayRules()
+    /// How many questions each call has had.
+    private(set) var questionCounts: [CallPlace: Int] = [:]
 
     package init(caller: Caller) { self.caller = caller }
 
@@ -285,6 +287,7 @@ package struct CallTable: Sendable {
             if case .found(lost: _?) = event.kind { hasLostCalls = true }
             change(place) { $0.apply(event, at: time) }
         case .asked(let place, let question):
+            questionCounts[place] = max(questionCounts[place, default: 0] + 1, question.number)
             if !question.lostActivations.isEmpty { hasLostCalls = true }
             change(place) { call in
                 if case .unknownOutcome = question.reason { call.doubt() }

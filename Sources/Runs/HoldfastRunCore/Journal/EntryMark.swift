@@ -1,7 +1,8 @@
 /// Something that the store does together with an entry of the journal. It cannot tell that from the entry, whose data
 /// may be encrypted. Marks are not stored.
 package enum EntryMark: Sendable, Hashable {
-    case opensQuestion(CallPlace)
+    /// The label is that of ``RunQuestion/label(at:)``.
+    case opensQuestion(CallPlace, label: String)
     case closesQuestion(CallPlace)
     /// The job is cancelled with the run.
     case ownsJob(String)
@@ -27,7 +28,7 @@ package enum EntryMark: Sendable, Hashable {
     /// The form that `RunScripts.append` reads.
     package var json: JSONValue {
         switch self {
-        case .opensQuestion(let place): ["opensQuestion": .string("\(place)")]
+        case .opensQuestion(let place, let label): ["opensQuestion": .string("\(place)"), "label": .string(label)]
         case .closesQuestion(let place): ["closesQuestion": .string("\(place)")]
         case .ownsJob(let job): ["ownsJob": .string(job)]
         case .awaitsRun(let run): ["awaitsRun": .string(run)]

@@ -2,12 +2,15 @@ public import HoldfastRuntime
 
 /// An open question, which waits for a person.
 public struct RunApproval: Sendable, Hashable {
-    /// `RUN:STEP:INDEX`, the idempotency key of the call.
+    /// `RUN:STEP:INDEX` for the first question about a call. A later one has its number behind a dot, such as `.2`.
     public let id: String
     public let run: String
     public let place: CallPlace
     public let asked: WallTime
     public let question: RunQuestion
+
+    /// `RUN:STEP:INDEX`, which all questions about the call share.
+    package var call: String { "\(run):\(place)" }
 }
 
 /// A question to a person about a call.
@@ -33,6 +36,8 @@ public struct RunQuestion: Sendable, Hashable {
     public var approvers: Int = 1
     /// See ``ToolApproval/excludesStarter``.
     public var excludesStarter: Bool = false
+    /// 1 for the first question about its call, 2 for the second, and so on.
+    var number = 1
     /// The activations whose calls the store has lost, if the question is about those; see ``LostCalls``.
     package var lostActivations: [WallTime] = []
     package var control: ControlQuestion?
@@ -55,6 +60,9 @@ public struct RunQuestion: Sendable, Hashable {
         let words = text.split { !$0.isLetter && !$0.isNumber }.filter { !$0.contains(where: \.isNumber) }
         return "\(tool) \(reason == .permission) \(words.joined(separator: " "))"
     }
+
+    /// The part of ``RunApproval/id`` behind the run.
+    package func label(at place: CallPlace) -> String { number == 1 ? "\(place)" : "\(place).\(number)" }
 
     /// Whether the person whom the run works for may answer.
     var isForUser: Bool { reason == .permission && !isForOperator }
@@ -85,6 +93,7 @@ extension RunApproval {
     /// The question in an entry. Nil for other entries.
     package init?(_ entry: RunEntry, of run: String) {
         guard case .asked(let place, let question) = entry.event else { return nil }
-        self.init(id: "\(run):\(place)", run: run, place: place, asked: entry.at, question: question)
+        self.init(
+            id: "\(run):\(question.label(at: place))", run: run, place: place, asked: entry.at, question: question)
     }
 }

@@ -396,6 +396,7 @@ extension RunQuestion {
         members["parameters"] = parameters
         members["control"] = control?.json
         if !standsDespite.isEmpty { members["standsDespite"] = .texts(standsDespite) }
+        if number != 1 { members["round"] = .integer(Int64(number)) }
         if approvers != 1 { members["approvers"] = .integer(Int64(approvers)) }
         if excludesStarter { members["excludesStarter"] = true }
         if reason != .permission { members["lost"] = .array(lostActivations.map { .integer($0.microseconds) }) }
@@ -411,6 +412,7 @@ extension RunQuestion {
         parameters = reader.json["parameters"]
         control = reader.json["control"].map(ControlQuestion.init(stored:))
         standsDespite = reader.json.texts("standsDespite")
+        number = Int(reader.json["round"]?.integer ?? 1)
         approvers = Int(reader.json["approvers"]?.integer ?? 1)
         excludesStarter = reader.json["excludesStarter"]?.bool ?? false
         lostActivations = (reader.json["lost"]?.array ?? []).compactMap(\.integer).map { WallTime(microseconds: $0) }

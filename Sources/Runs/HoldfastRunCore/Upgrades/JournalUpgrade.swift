@@ -22,7 +22,11 @@ enum JournalUpgrade {
         case "created":
             guard let steps = members["steps"]?.array else { return json }
             members["steps"] = .array(steps.map { .array(($0.array ?? []).map(withDetails)) })
-        case "asked" where members["lost"] == nil:
+        case "asked" where members["admitsStarter"] == nil:
+            // Only the question about a tool's call has that tool's parameters.
+            members["admitsStarter"] = .bool(members["parameters"] == nil || members["unknown"] != nil)
+            // The plain id may be that of an earlier permission for the same call, which must not answer this question.
+            if members["unknown"] != nil { members["round"] = members["round"] ?? 2 }
             let times: [WallTime] = lostActivations(in: members["unknown"]?.string ?? "")
             members["lost"] = .array(times.map { .integer($0.microseconds) })
         case "finished" where members["notUndone"] == nil && members["status"] == "failed":

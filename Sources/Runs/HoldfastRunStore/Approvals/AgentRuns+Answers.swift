@@ -34,7 +34,7 @@ extension RunStore {
             return 0
         }
         var decision: RunDecision = decision
-        let isCurrent: Bool = time == nil || time == approval.asked
+        let isCurrent: Bool = time.map { $0 == approval.asked } ?? (id == approval.id)
         if isCurrent, !decision.isDenial {
             guard isOperator || !approval.question.isForOperator else {
                 throw .wrongState(
@@ -49,7 +49,7 @@ extension RunStore {
             }
         }
         // The rules were those of this question, so the answer must not count for a later one.
-        try await record(decision, about: id, asked: time ?? approval.asked)
+        try await record(decision, about: id, asked: isCurrent ? approval.asked : WallTime(microseconds: 0))
         return 0
     }
 

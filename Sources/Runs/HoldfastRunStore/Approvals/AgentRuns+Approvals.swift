@@ -34,14 +34,11 @@ extension AgentRuns {
         try await decide(approval, asked: nil, decision)
     }
 
-    /// Answers a question that a person has read, and no later one about the same call.
-    ///
-    /// A run asks again about a call that was approved and may or may not have taken effect. An answer that is sent
-    /// twice must not repeat such a call.
+    /// Answers the question about a call that was asked at this time.
     ///
     /// - Parameters:
     ///   - approval: ``RunApproval/id``.
-    ///   - time: ``RunApproval/asked``. Nil answers the newest question about the call.
+    ///   - time: ``RunApproval/asked``. With nil, the id alone says which question is meant.
     /// - Throws: the same as ``decide(_:_:)``, and `wrongState` when there is a later question.
     public func decide(
         _ approval: String, asked time: WallTime?, _ decision: RunDecision
@@ -58,7 +55,8 @@ extension AgentRuns {
     /// Splits the id of a question into run and place. The id of the run may contain colons.
     static func parts(_ id: String) -> (run: String, place: CallPlace)? {
         let parts = id.split(separator: ":", omittingEmptySubsequences: false)
-        guard parts.count >= 3, let place = CallPlace(parts.suffix(2).joined(separator: ":")) else { return nil }
+        let label = parts.suffix(2).joined(separator: ":").replacing(/\.[0-9]+$/, with: "")
+        guard parts.count >= 3, let place = CallPlace(label) else { return nil }
         return (parts.dropLast(2).joined(separator: ":"), place)
     }
 }
@@ -122,7 +120,9 @@ extension RunStore {
         case "decided": return
         case "none": throw .notFound("there is no question \(approval): see 'holdfast agent approvals'")
         case "anew":
-            throw .wrongState("the run asks again about \(approval): read the new question, and answer that one")
+            throw .wrongState(
+                "\(approval) is not the newest question about its call: read that one with 'holdfast agent approvals', "
+                    + "and answer it")
         case "closed": throw .wrongState("the question \(approval) is closed: it has expired, or the run ended")
         case "over": throw .wrongState("the run \(run) is over and does not wait for an answer to \(approval)")
         case "other": throw .wrongState("somebody has already given another answer to \(approval)")

@@ -53,7 +53,7 @@ extension AgentRuns {
             try await part.describe(try await part.questions(own.places.filter(shown.contains).map(\.id)))
         }
         return ApprovalPage(
-            open: open.joined().ordered(like: rest.prefix(limit).map(\.id), by: \.approval.id),
+            open: open.joined().ordered(like: rest.prefix(limit).map(\.id), by: \.approval.call),
             count: found.map(\.count).reduce(0, +), next: rest.count > limit ? shown.max()?.text : nil)
     }
 
@@ -133,7 +133,7 @@ extension RunStore {
         places.removeAll { !runs.contains(owner($0)) }
         if let tool {
             let ids: Set<String> = Set(
-                try await questions(places.map(\.id)).filter { $0.question.tool == tool }.map(\.id))
+                try await questions(places.map(\.id)).filter { $0.question.tool == tool }.map(\.call))
             places.removeAll { !ids.contains($0.id) }
         }
         return (places, places.count)

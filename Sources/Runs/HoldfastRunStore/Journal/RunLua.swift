@@ -19,8 +19,8 @@ package enum RunLua {
     /// - `charge(parent, used)`: adds amounts of a ``RunBudget`` to what the runs below `parent`, and below each run
     ///   above it, have used. Returns the least that any of them has left.
     /// - `alarm(id, due)`: wakes a run at a time, and not at its former one. `forget(id, status)`: deletes a run.
-    /// - `report(id, number, kind, data, place)`: creates the webhook about an entry of a run: its end, or a question
-    ///   about the call at this place.
+    /// - `report(id, number, kind, data, place)`: creates the webhook about an entry of a run: its end, or the
+    ///   question whose id ends with this place.
     /// - `wakeRemote(id, queue)`: see ``RunStore/remoteLua``. `wakeAll(waiters)`: wakes the runs in a JSON object,
     ///   which has a queue for each run of another partition.
     /// - `grant(gate, limit, except)`, `vacate(id)`: see ``RunConcurrency/lua``. `current(id)`: see ``RunChain/lua``.

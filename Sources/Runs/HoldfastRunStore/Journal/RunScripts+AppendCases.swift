@@ -30,7 +30,7 @@ extension RunScripts {
               local place = mark.opensQuestion
               call('HSET', run(id), $runFamily.ask .. place, 'open', $runFamily.asked .. place, int(entries))
               call('ZADD', $runKey.approvals, int(MS), id .. ':' .. place)
-              report(id, entries, 'asked', data, place)
+              report(id, entries, 'asked', data, mark.label)
             elseif mark.closesQuestion then
               call('HSET', run(id), $runFamily.ask .. mark.closesQuestion, 'closed')
               call('ZREM', $runKey.approvals, id .. ':' .. mark.closesQuestion)

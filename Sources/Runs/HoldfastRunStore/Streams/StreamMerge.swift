@@ -82,7 +82,7 @@ package struct StreamMerge: Sendable {
     private mutating func add(_ entry: RunEntry, of page: Page) {
         let content: RunStreamEvent.Content
         switch entry.event {
-        case .asked(let place, let question): content = .question(id: "\(run):\(place)", question)
+        case .asked(let place, let question): content = .question(id: "\(run):\(question.label(at: place))", question)
         case .decided(let place, let decision): content = .decision(id: "\(run):\(place)", decision)
         // A reader stops at an end, so it must not see one after which the run was continued.
         case .finished(let end) where entry.number == page.journalLength: content = .end(end)

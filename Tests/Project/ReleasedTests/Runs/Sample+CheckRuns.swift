@@ -42,10 +42,11 @@ extension Sample {
                 if run.isReopened { try await runs.reopen(run.id, by: "bob") }
                 guard let (call, verdict) = run.answer else { continue }
                 let id = "\(run.id):\(call)"
-                try await eventually {
-                    try await runs.approvals().contains { $0.id == id } ? true : runs.end(of: run.id) != nil
+                let question: @Sendable () async throws -> String? = {
+                    try await runs.approvals().first { $0.call == id }?.id
                 }
-                try await runs.decide(id, RunDecision(verdict, by: "bob"))
+                try await eventually { try await question() != nil ? true : runs.end(of: run.id) != nil }
+                try await runs.decide(try await question() ?? id, RunDecision(verdict, by: "bob"))
             }
             for run in stored {
                 let isOver = try await runs.wait(for: run.id, patience: .seconds(60)).status.isOver

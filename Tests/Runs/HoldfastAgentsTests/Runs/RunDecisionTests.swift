@@ -85,10 +85,11 @@ import Testing
             #expect(try await fixture.resume(agent).status == .waiting)
             let second = try #require(try await runs.approvals().first)
             // The person reads what the call was made with.
-            #expect(second.id == first.id && second.question.arguments == ["amount": 5])
+            #expect(second.id == first.id + ".2" && second.question.arguments == ["amount": 5])
             await #expect(throws: RunError.self) { try await runs.decide(first.id, asked: first.asked, answer) }
+            await #expect(throws: RunError.self) { try await runs.decide(first.id, answer) }
             #expect(try await runs.approvals() == [second])
-            try await runs.decide(second.id, asked: second.asked, RunDecision(.settle(result: "sent"), by: "eve"))
+            try await runs.decide(second.id, RunDecision(.settle(result: "sent"), by: "eve"))
             #expect(try await fixture.resume(agent).status == .completed)
             #expect(log.all == [#"r:1:0 1 {"amount":5}"#])
         }

@@ -11,6 +11,7 @@ class Question:
     """A question that waits for a person."""
 
     id: str
+    """A later question about the same call has another one."""
     run: str
     tool: str
     arguments: Any
@@ -19,7 +20,7 @@ class Question:
     effect. A customer may answer only the first kind."""
     message: str
     asked: int
-    """Microseconds since 1970. An answer counts for this question only, and for no later one about the same call."""
+    """Microseconds since 1970."""
     is_for_operator: bool = False
     """Whether a switch, a cap or a read has stopped the call. Its `reason` is then "unknown"; `message` says more."""
 

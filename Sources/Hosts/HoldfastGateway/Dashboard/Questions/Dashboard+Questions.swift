@@ -71,7 +71,7 @@ extension Dashboard {
         let run: String = GatewayServices.run(ofApproval: id)
         let entries: [RunEntry] = try await services.runs.entries(of: run)
         let asked: RunApproval? = entries.compactMap { RunApproval($0, of: run) }
-            .last { $0.id == id && (time == nil || $0.asked == time) }
+            .last { time == nil ? $0.id == id : $0.asked == time && [$0.id, $0.call].contains(id) }
         guard let asked, let open = try await services.runs.describe([asked]).first else {
             throw Refusal(.notFound, "not-found", "the run has no such question")
         }
