@@ -27,6 +27,23 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true]) func aStarterApprovesOnlyIfTheToolSaysSo(admitsStarter: Bool) async throws {
+        let rights: GatewayFixture.Rights = ([.read, .approve], TokenLimits())
+        try await GatewayFixture.with { fixture in
+            var rule = ToolApproval.always
+            rule.admitsStarter = admitsStarter
+            try await fixture.working(try .payer(rule)) {
+                try await fixture.ask("r", by: "ann")
+                try await fixture.serving(to: ["ann": rights, "bob": rights]) { (callers) async throws in
+                    for (name, status) in [("ann", admitsStarter ? 204 : 409), ("bob", 204)] {
+                        let answer = try await callers[name].post("/v1/approvals/r:1:0", ["decision": "approve"])
+                        #expect(answer.status == status, "\(name)")
+                    }
+                }
+            }
+        }
+    }
+
     @Test func twoPeopleBesideTheStarterApproveTheSameArguments() async throws {
         let rights: GatewayFixture.Rights = ([.read, .approve], TokenLimits())
         try await GatewayFixture.with { fixture in

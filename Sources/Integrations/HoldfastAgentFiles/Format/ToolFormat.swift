@@ -99,7 +99,8 @@ enum ToolFormat {
     private static let approvers: [Form.Field] = [
         Form.Field("approvers", .integer(1...10), "How many different people must approve a call; 1 if not given."),
         Form.Field(
-            "starter_may_approve", .boolean, "Whether the person who started the run may approve; true if not given."),
+            "starter_may_approve", .boolean,
+            "Whether the person who started the run may approve. If not given, their token may not."),
     ]
 
     private static let named = [

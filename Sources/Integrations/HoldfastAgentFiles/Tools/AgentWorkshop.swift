@@ -231,6 +231,7 @@ extension AnyTool {
         var tool: AnyTool = self
         tool.approval.approvers = description.approvers ?? approval.approvers
         tool.approval.excludesStarter = description.starterMayApprove.map { !$0 } ?? approval.excludesStarter
+        tool.approval.admitsStarter = description.starterMayApprove ?? approval.admitsStarter
         return tool
     }
 

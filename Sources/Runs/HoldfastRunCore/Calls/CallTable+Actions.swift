@@ -211,6 +211,8 @@ extension CallTable {
         question.number = questionCounts[place(index), default: 0] + 1
         question.approvers = tool.approval.approvers
         question.excludesStarter = tool.approval.excludesStarter
+        question.admitsStarter =
+            tool.approval.admitsStarter || order.isQuestion || reason != .permission && tool.approval.isNever
         if !order.isQuestion, order.mistake == nil {
             (question.description, question.parameters) = (tool.description, tool.parameters.json)
         }

@@ -36,6 +36,8 @@ public struct RunQuestion: Sendable, Hashable {
     public var approvers: Int = 1
     /// See ``ToolApproval/excludesStarter``.
     public var excludesStarter: Bool = false
+    /// See ``ToolApproval/admitsStarter``. A workflow's own question is no approval of a call, and always has this.
+    var admitsStarter = false
     /// 1 for the first question about its call, 2 for the second, and so on.
     var number = 1
     /// The activations whose calls the store has lost, if the question is about those; see ``LostCalls``.
@@ -59,6 +61,11 @@ public struct RunQuestion: Sendable, Hashable {
         // Words with digits are ids, counts and times.
         let words = text.split { !$0.isLetter && !$0.isNumber }.filter { !$0.contains(where: \.isNumber) }
         return "\(tool) \(reason == .permission) \(words.joined(separator: " "))"
+    }
+
+    /// - Parameter hasToken: Whether a token of the gateway proves who answers.
+    package func refusesStarter(hasToken: Bool) -> Bool {
+        excludesStarter || hasToken && !isForOperator && !admitsStarter
     }
 
     /// The part of ``RunApproval/id`` behind the run.

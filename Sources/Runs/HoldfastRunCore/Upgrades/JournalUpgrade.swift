@@ -28,7 +28,7 @@ enum JournalUpgrade {
             // The plain id may be that of an earlier permission for the same call, which must not answer this question.
             if members["unknown"] != nil { members["round"] = members["round"] ?? 2 }
             let times: [WallTime] = lostActivations(in: members["unknown"]?.string ?? "")
-            members["lost"] = .array(times.map { .integer($0.microseconds) })
+            members["lost"] = members["lost"] ?? .array(times.map { .integer($0.microseconds) })
         case "finished" where members["notUndone"] == nil && members["status"] == "failed":
             members["notUndone"] = .texts(notUndone(in: members["reason"]?.string ?? ""))
         default: return json

@@ -138,6 +138,13 @@ def test_an_approval_of_the_staff_is_not_the_customers(site, client, effects, na
     assert len(effects.lines()) == 1
 
 
+def test_by_default_no_approval_is_the_customers(site, client, effects, name, monkeypatch):
+    monkeypatch.setattr("web_shop.OWNER_APPROVES", {})
+    page = site.page("langgraph", "ag_ui").write(f"refund {name}").send()
+    page.asked = [{"id": question_about(client, name).id}]
+    assert page.decide(True).send().shown()[-1] == STAFF_NOTICE and not effects.lines()
+
+
 def test_the_owner_answers_the_approvals_that_the_route_names(site, effects, name):
     site.known[name] = site.known["langgraph"][0], {"owner_approves": ["refund"]}
     assert ("refund", "refund done") in site.page(name, "ag_ui").write("refund 1").send().decide(True).send().shown()

@@ -109,16 +109,19 @@ def decide(page, approved):
     return page.reply({"decisions": [{"type": "approve" if approved else "reject"}]})
 
 
+OWNER_APPROVES = {"owner_approves": True}
+
+
 def application(known, **more):
     async def chat(request):
         agent, options = known[request.path_params["agent"]]
         query = {name: int(value) if name == "sdk_version" else value for name, value in request.query_params.items()}
         respond = getattr(web, request.path_params["protocol"])
-        return await respond(request, agent, owner=request.headers["user"], **options, **query)
+        return await respond(request, agent, owner=request.headers["user"], **OWNER_APPROVES | options, **query)
 
     async def conversation(request):
         agent, options = known[request.path_params["agent"]]
-        options = {name: options[name] for name in options.keys() & {"runner", "session"}}
+        options = {name: options[name] for name in options.keys() & {"runner", "session"}} | OWNER_APPROVES
         options |= {"owner": request.headers["user"], "chat": request.path_params["chat"]}
         if request.method == "DELETE":
             return JSONResponse(await web.stop(agent, **options))

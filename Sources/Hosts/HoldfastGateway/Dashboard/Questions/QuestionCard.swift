@@ -19,7 +19,8 @@ struct QuestionCard: Sendable {
     private var time: String { RQTime.format(approval.asked) }
     private var isRepeat: Bool { if case .unknownOutcome = question.reason { true } else { false } }
     private var isStarter: Bool {
-        question.excludesStarter && open.run.startedBy?.lowercased() == caller.name.lowercased()
+        question.refusesStarter(hasToken: !caller.tokens.isEmpty)
+            && open.run.startedBy?.lowercased() == caller.name.lowercased()
     }
 
     /// The page of a question, which stays after its answer.

@@ -5,8 +5,10 @@ public struct ToolApproval: Sendable {
     public var expires: Duration?
     /// How many different people must approve.
     public var approvers: Int = 1
-    /// Whether the person who started the run may not approve.
+    /// Whether the person who started the run may not approve, also on the command line and in code.
     public var excludesStarter: Bool = false
+    /// Whether that person may approve with a token of the gateway.
+    public var admitsStarter: Bool = false
     private var rule: @Sendable (JSONValue) -> Bool
 
     /// - Parameter rule: Whether a call with these arguments needs permission.

@@ -21,6 +21,7 @@ extension ToolRules {
         approval.expires = try words.span("approve_within")
         approval.approvers = try words.count("approvers", upTo: 10) ?? 1
         approval.excludesStarter = try words.flag("starter_may_approve") == false
+        approval.admitsStarter = try words.flag("starter_may_approve") == true
         names = SharedNames(
             reads: try words.names("reads"), writes: try words.names("writes"), locks: try words.names("locks"),
             recheck: try words.recheck)

@@ -23,7 +23,7 @@ __all__ = ["ag_ui", "history", "stop", "vercel_ai"]
 
 
 async def ag_ui(
-    request: Any, agent: object, *, owner: str | None, owner_approves: bool | Collection[str] = True, **options: Any
+    request: Any, agent: object, *, owner: str | None, owner_approves: bool | Collection[str] = False, **options: Any
 ) -> Any:
     """Answer a request of AG-UI with a durable run, and return the response that streams it.
 
@@ -35,8 +35,8 @@ async def ag_ui(
         agent: A durable graph, an agent with `HoldfastDurability`, or an agent of OpenAI's SDK.
         owner: The user whom you have authenticated. Each owner has threads of their own, and nobody else can read
             them or approve their calls. With None, everybody who knows a thread's id can do so.
-        owner_approves: The names of the tools and nodes whose approvals the owner gives, or True for all of them. The
-            other approvals belong to your staff: the page says that it waits, and cannot answer them.
+        owner_approves: The names of the tools and nodes whose approvals the owner gives, or True for all of them. By
+            default all belong to your staff: the page says that it waits, and cannot answer them.
         **options: `run_context`, `secrets`, `labels`, `budget`, `limits` and `client` are those of the run. The others
             go to the framework, such as `deps`, `context` and `config`. An agent of OpenAI's SDK needs its `runner`.
             For a graph, `shared` lists the keys of its state that the page may read and write.
@@ -49,7 +49,7 @@ async def vercel_ai(
     agent: object,
     *,
     owner: str | None,
-    owner_approves: bool | Collection[str] = True,
+    owner_approves: bool | Collection[str] = False,
     sdk_version: int = 6,
     chat: str | None = None,
     **options: Any,
@@ -91,7 +91,7 @@ async def history(
         chat: The id that the page has given the conversation.
         protocol: The function that answers the page.
         sdk_version: The major version of the AI SDK, as for `vercel_ai`.
-        **options: The `client`, `runner` and `session` of the route that answers the page, if it has them.
+        **options: The `client`, `runner`, `session` and `owner_approves` of the route that answers the page.
     """
     if protocol not in ("ag_ui", "vercel_ai"):
         raise Invalid(f'protocol must be "ag_ui" or "vercel_ai", not {protocol!r}')
@@ -119,7 +119,7 @@ async def stop(agent: object, *, owner: str | None, chat: str, **options: Any) -
 def _conversation_of(agent: object, owner: str | None, chat: str, options: dict[str, Any]) -> Conversation:
     if not is_chat_id(chat):
         raise Invalid("chat must be the id of a conversation, which is a str of 1 to 100 bytes")
-    owner_approves: bool | Collection[str] = options.pop("owner_approves", True)
+    owner_approves: bool | Collection[str] = options.pop("owner_approves", False)
     return Conversation(Route(agent, owner, owner_approves, options), chat)
 
 

@@ -39,7 +39,7 @@ class Records:
 
 
 class Answer:
-    def __init__(self, log: ChatLog, first: str, entry: Entry | None, owner_approves: bool | list[str] = True) -> None:
+    def __init__(self, log: ChatLog, first: str, entry: Entry | None, owner_approves: bool | list[str] = False) -> None:
         """A turn has no `entry` before its first execution, or if an earlier release has begun it."""
         self.entry: Entry | None = entry
         self.runs: list[str] = [first]
