@@ -1,13 +1,14 @@
 """Functions are called as Python would call them, and a `timedelta` stands for its seconds."""
 
 import asyncio
+import collections
 import dataclasses
 import functools
 import inspect
 from datetime import timedelta
 
 import pytest
-from support import PATIENCE, execute, worker
+from support import PATIENCE, continued, execute, until_asked, worker
 
 import holdfast_agents as hf
 
@@ -79,15 +80,47 @@ def test_a_tool_gets_its_arguments_however_it_is_bound_or_wrapped(client, name, 
     assert sum(entry["kind"] == "ended" for entry in client.journal(name)) == 2
 
 
-def test_a_step_that_changes_its_argument_warns(client, name, caplog):
-    def note(cart):
-        cart["lamp"] = 1
+@dataclasses.dataclass
+class Cart:
+    prices: list[int]
+    notes: dict[str, str]
 
-    def count(cart):
-        return len(cart)
 
-    execute(name, lambda run: [run.step(note, {}, name=f"note {name}"), run.step(count, {"lamp": [1]})])
-    assert [record.args for record in caplog.records] == [(1, f"note {name}")]
+def test_a_replay_repeats_what_a_step_has_changed_in_its_arguments(client, name):
+    def fill(cart, rows, carts, *, tags, counts):
+        cart.prices.append(900)
+        del cart.notes["old"]
+        rows[1999]["seen"] = True
+        tags.add("new")
+        carts.append(Cart([1], {}))
+        counts["lamp"] += 1
+
+    def decline(reasons):
+        reasons.append("late")
+        raise hf.Refused("no")
+
+    def code(run):
+        prices, rows, tags = [], [{"seen": False} for _ in range(2000)], set()
+        counts = collections.defaultdict(int)
+        run.step(fill, cart := Cart(prices, {"old": "x"}), rows, carts := [], tags=tags, counts=counts)
+        with pytest.raises(hf.StepFailed):
+            run.step(decline, reasons := [])
+        run.ask("go on")
+        return [sum(prices), cart.notes, rows[1999], sorted(tags), carts[0].prices, counts, reasons]
+
+    until_asked(name, code)
+    assert continued(name, code) == [900, {}, {"seen": True}, ["new"], [1], {"lamp": 1}, ["late"]]
+
+
+def test_a_step_that_changes_another_object_warns(client, name, caplog):
+    class Counter:
+        count = 0
+
+    def note(counter):
+        counter.count += 1
+
+    execute(name, lambda run: run.step(note, Counter(), name=f"note {name}"))
+    assert [record.args for record in caplog.records] == [("1", f"note {name}")]
 
 
 def test_a_timedelta_works_wherever_seconds_do(client, name):

@@ -237,5 +237,5 @@ def test_a_read_inside_a_step_is_refused(account):
 
 def test_a_function_keeps_the_keywords_that_it_takes(client):
     assert hf.run_sync("own", lambda run: run.step(lambda turn, reads: [turn, reads], turn=3, reads="x")) == [3, "x"]
-    with pytest.warns(UserWarning, match="so it gets 'writes'"):
-        assert hf.run_sync("any", lambda run: run.step(lambda **all: all, writes="x")) == {"writes": "x"}
+    with pytest.raises(hf.Invalid, match="'writes' may be an option of the step or an argument"):
+        hf.run_sync("any", lambda run: run.step(lambda **all: all, writes="x"))

@@ -47,14 +47,13 @@ def test_a_step_that_hides_an_approval_says_so(client, name, effects):
         guarded(order)
 
     locked = hf.tool(name="note", lock=name)(effects.add)
-    with pytest.warns(UserWarning, match="note skips its approval, lock"):
-        execute(name, lambda run: run.step(lambda: locked("warned")))
-    assert "nobody can approve it" in until_asked(f"{name}-1", lambda run: run.step(lambda: guarded("no"))).message
+    assert "note was not called" in until_asked(name, lambda run: run.step(lambda: locked("no"))).message
+    assert "would skip its approval" in until_asked(f"{name}-1", lambda run: run.step(lambda: guarded("no"))).message
     assert "hides its approval" in until_asked(f"{name}-2", lambda run: run.step(charge, "refused")).message
     assert (
         until_asked(f"{name}-3", lambda run: run.step(functools.partial(guarded, line="asks"))).reason == "permission"
     )
-    assert effects.lines() == ["warned"]
+    assert effects.lines() == []
 
 
 def test_tools_in_a_thread_pool_are_steps(client, name, effects):
@@ -80,14 +79,17 @@ def in_bare_thread(work):
     thread.join()
 
 
-def test_a_bare_thread_that_would_skip_an_approval_stops_its_run(client, name, effects):
-    pay = hf.tool(lambda: effects.add("paid"), name="pay", approve=True)
-    with pytest.raises(hf.RunFailed, match="pay would skip its approval"):
-        execute(name, lambda run: in_bare_thread(pay))
+@pytest.mark.parametrize("effect", ["tool", "run", "start"])
+def test_an_effect_in_a_bare_thread_stops_its_run(client, name, effects, effect):
+    mail = hf.tool(lambda: effects.add("mail"), name="mail")
+    other = hf.Workflow(lambda run: mail(), name=f"{name}-other")
+    work = {"tool": mail, "run": other.run, "start": other.start}[effect]
+    with pytest.raises(hf.RunFailed, match="is no step in a bare thread"):
+        execute(name, lambda run: in_bare_thread(work))
     assert effects.lines() == []
 
 
-def test_a_bare_thread_warns_only_of_the_effects_that_are_no_steps(client, name, effects):
+def test_a_bare_thread_may_do_what_no_replay_repeats(client, name, effects):
     mail = hf.tool(lambda: effects.add("mail"), name="mail")
     look = hf.tool(lambda: 1, name="look", effect="pure")
     other = hf.Workflow(lambda run: mail(), name=f"{name}-other")
@@ -96,13 +98,9 @@ def test_a_bare_thread_warns_only_of_the_effects_that_are_no_steps(client, name,
         for work in (look, lambda: run.step(mail), lambda: other.run(id=f"{name}-own")):
             in_bare_thread(work)
         run.step(lambda: in_bare_thread(mail))
-        for work in (mail, other.run, lambda: other.start(delay=3600)):
-            in_bare_thread(work)
 
-    with pytest.warns(UserWarning, match="is no step in a bare thread") as warnings:
-        execute(name, code)
-    assert [str(warning.message).split()[0] for warning in warnings] == ["mail", other.name, "start"]
-    assert effects.lines() == ["mail"] * 5
+    execute(name, code)
+    assert effects.lines() == ["mail"] * 3
 
 
 def test_a_pool_that_a_run_has_used_serves_others_outside_it(client, name):

@@ -32,11 +32,10 @@ def greet(name="you", timeout=None):
     return [name, timeout]
 
 
-@pytest.mark.parametrize(("function", "result"), [(get, {}), (greet, ["a", None])])
-def test_an_option_that_the_function_could_take_is_reported(client, function, result):
-    with pytest.warns(UserWarning, match=r"keeps 'timeout' as an option.*hf\.Step") as caught:
-        assert hf.run_sync("collides", lambda run: run.step(function, "a", timeout=50)) == result
-    assert caught[0].filename == __file__
+@pytest.mark.parametrize("function", [get, greet])
+def test_an_option_that_the_function_could_take_is_refused(client, function):
+    with pytest.raises(hf.Invalid, match=r"'timeout' may be an option.*hf\.Step"):
+        hf.run_sync("collides", lambda run: run.step(function, "a", timeout=50))
 
 
 def test_options_and_keywords_that_are_apart_are_not_reported(client):
@@ -49,10 +48,11 @@ def test_options_and_keywords_that_are_apart_are_not_reported(client):
         assert hf.run_sync("apart", code) == [{"timeout": 5}, ["a", None], {}]
 
 
-def test_an_option_of_a_run_that_the_workflow_could_take_is_reported(client, name):
+def test_an_option_of_a_run_that_the_workflow_could_take_is_refused(client, name):
     @hf.workflow
     def show(run, id: str = "none") -> str:
         return id
 
-    with pytest.warns(UserWarning, match="'id' is an option of the run"):
-        assert show.run(id=name) == "none"
+    with pytest.raises(hf.Invalid, match="'id' is an option of the run"):
+        show.run(id=name)
+    assert show.run("mine", id=name) == "mine"

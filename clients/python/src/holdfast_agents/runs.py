@@ -92,8 +92,8 @@ class Run(_ValueSteps):
         """Call a function once, and return its recorded result from then on.
 
         If the function itself takes `reads`, `writes`, `recheck`, `must_read`, `commutative`, `turn`, `retry`,
-        `refusals` or `look_up`, it gets that keyword. If it takes the name of another option, the step keeps the
-        keyword and warns. Use `perform` to keep the two apart.
+        `refusals` or `look_up`, it gets that keyword. If it may take the name of another option, the call is refused.
+        Use `perform` to keep the two apart.
 
         Args:
             function: A plain or `async` function. A tool brings its own rules.

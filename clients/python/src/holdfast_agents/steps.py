@@ -33,8 +33,8 @@ P = ParamSpec("P")
 
 _TIMEOUT = 600
 _OWN_OPTIONS = ("name", "key", "arguments", "undo", "returns")
-# Earlier releases passed these keywords of `run.step` to the function, so a function that takes one still gets it.
-_LATER_OPTIONS = (
+# A function that names one of these keywords of `run.step` gets it.
+_YIELDING_OPTIONS = (
     "reads",
     "writes",
     "recheck",
@@ -390,7 +390,7 @@ def step_with_options(function: Callable[..., Any], args: tuple[Any, ...], keywo
 
 
 def _is_option(function: Callable[..., Any], positions: int, keyword: str) -> bool:
-    """Whether the step keeps a keyword for itself. Warns if the caller may have meant it otherwise."""
+    """Whether the step keeps a keyword for itself. Refuses one that the caller may have meant otherwise."""
     if keyword not in _OWN_OPTIONS and keyword not in CallRules.__dataclass_fields__:
         return False
     function = function.function if isinstance(function, Tool) else function
@@ -401,19 +401,16 @@ def _is_option(function: Callable[..., Any], positions: int, keyword: str) -> bo
     except ValueError:
         return True
     takes_any = any(parameter.kind is parameter.VAR_KEYWORD for parameter in parameters.values())
-    if keyword in _LATER_OPTIONS:
-        if takes_any and keyword not in parameters:
-            advice = f"to give it to the step, use hf.Step(…).options({keyword}=…)"
-            warn(f"the step's function takes any keyword, so it gets {keyword!r}: {advice}")
-        return not takes_any and keyword not in parameters
     if (parameter := parameters.get(keyword)) is None:
-        collides = takes_any and keyword in _COMMON_WORDS
+        collides = takes_any and keyword in (*_COMMON_WORDS, *_YIELDING_OPTIONS)
+    elif keyword in _YIELDING_OPTIONS:
+        return False
     else:
         is_open = parameter.kind is parameter.POSITIONAL_OR_KEYWORD and keyword not in list(parameters)[:positions]
         collides = is_open or parameter.kind is parameter.KEYWORD_ONLY
     if collides:
-        warn(
-            f"run.step keeps {keyword!r} as an option, and does not pass it to the function. To say which is meant, "
-            f"write run.perform(hf.Step(function, …, {keyword}=…)) or hf.Step(function, …).options({keyword}=…)"
+        raise Invalid(
+            f"{keyword!r} may be an option of the step or an argument of its function. To say which is meant, write "
+            f"run.perform(hf.Step(function, …, {keyword}=…)) or run.perform(hf.Step(function, …).options({keyword}=…))"
         )
     return True

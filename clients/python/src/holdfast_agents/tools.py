@@ -87,7 +87,7 @@ class Tool(Generic[P, T]):
         if (outer := calls.current.get()) is not None and outer._skips_rules and self._rules.is_guarded:
             self._report_skipped_rules(outer.name)
         if self.effect != "pure" or self._rules.is_guarded:
-            recording.check_unrecorded(self.name, self._rules.is_guarded)
+            recording.check_unrecorded(self.name)
         if outer is None or outer._connect is None or self.effect == "pure":
             return self.function(*args, **kwargs)
         work = functools.partial(self.function, *args, **kwargs)
@@ -132,11 +132,11 @@ class Tool(Generic[P, T]):
                 f"{self.name} was not called, because a wrapper or its toolset hides its approval, lock, reads or "
                 "writes: pass the function with @hf.tool itself, or repeat its rules in the step or the table"
             )
-        # A run that began under an earlier release has no recorder, and keeps its plain calls.
-        if self._rules.has_approval and recording.current.get() is not None:
+        # The replay of a run with plain calls has no recorder.
+        if recording.current.get() is not None:
             raise Invalid(
-                f"{self.name} was not called, because nobody can approve it inside the step {outer}: call it between "
-                "steps, or give that step approve=True"
+                f"{self.name} was not called, because it would skip its approval, lock, reads or writes inside the "
+                f"step {outer}: call it between steps, or give that step the same rules"
             )
         warn(f"{self.name} skips its approval, lock, reads or writes inside the step {outer}: call it between steps")
 

@@ -14,7 +14,6 @@ from typing import Any, Concatenate, Generic, Protocol, cast, overload
 
 from ._blocking import finish, refuse_running_loop
 from ._client.options import Definition, Order, RunOptions
-from ._collisions import warn
 from ._execution.captures import digest
 from ._execution.greenlets import own_event_loop
 from ._inputs import arguments_of
@@ -266,9 +265,9 @@ class Workflow(Generic[P, T]):
         return replace(order, identity=digest(to_text(first, "the input")))
 
     def _options(self, args: tuple[Any, ...], options: dict[str, Any]) -> dict[str, Any]:
-        """Return the options, and warn of those that the caller may have meant as arguments."""
+        """Return the options, and refuse those that the caller may have meant as arguments."""
         for name in sorted(options.keys() & list(self._signature.parameters)[len(args) :]):
-            warn(f"{name!r} is an option of the run, so {self.name} does not get it: pass its argument by position")
+            raise Invalid(f"{name!r} is an option of the run and a parameter of {self.name}: pass that by position")
         return options
 
     def _yielding_options(self, args: tuple[Any, ...], keywords: dict[str, Any]) -> dict[str, Any]:

@@ -225,7 +225,7 @@ def test_a_transaction_inside_another_tool_is_refused_or_warned_of(open_shop, cl
     with pytest.raises(hf.RunWaiting, match="refund cannot be checked inside the step outer") as waiting:
         step(refund)
     client.cancel(waiting.value.run)
-    with pytest.warns(UserWarning), pytest.raises(hf.StepFailed, match="give outer tags=True"):
+    with pytest.raises(hf.StepFailed, match="would skip its approval, lock, reads or writes"):
         step(hf.tool(name="outer", effect="pure")(lambda: shop.get(1)))
     both = hf.tool(name="both", effect="pure", tags=True)(lambda: shop.get(1) + shop.get(2))
     with pytest.raises(hf.Conflict, match="both"):

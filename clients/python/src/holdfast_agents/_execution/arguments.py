@@ -1,39 +1,90 @@
-"""Warns of a step that changes one of its arguments, because a replay skips the step and with it the change."""
+"""Records what a step changes in its arguments, because a replay skips the step and must make the same changes."""
 
 from __future__ import annotations
 
 import functools
 import logging
-from collections.abc import Iterator
-from contextlib import contextmanager
+from typing import Any
 
-from .._values.encoding import SCALARS
-from .._values.snapshots import Snapshot
+from .._values.encoding import SCALARS, to_json
+from .._values.results import record, replay
+from .._values.snapshots import Snapshot, is_record
 from ..steps import Step
 
-# A step must not get much slower for a warning, so a larger argument is watched only in part.
+# A step must not get much slower for a warning, so a larger object is watched only in part.
 _MOST_VALUES: int = 200
 _log: logging.Logger = logging.getLogger("holdfast_agents")
 
 
-@contextmanager
-def watched_arguments(step: Step) -> Iterator[None]:
-    given: dict[int | str, object] = dict([*enumerate(step._args, 1), *step._kwargs.items()])
-    before: dict[int | str, Snapshot] = {
-        place: Snapshot.of(value, _MOST_VALUES) for place, value in given.items() if type(value) not in SCALARS
-    }
-    yield
-    for place, snapshot in before.items():
-        if not step._is_undo and next(snapshot.changes(Snapshot.of(snapshot.value, _MOST_VALUES)), None) is not None:
-            _warn(step.name, place)
+class WatchedArguments:
+    """The arguments of a step before its first attempt."""
+
+    def __init__(self, step: Step) -> None:
+        self._step: Step = step
+        given = {place: value for place, value in _by_place(step).items() if type(value) not in SCALARS}
+        # A replay finds the step by these values, so they are the run's own, and a change may be put back.
+        is_shown: bool = "arguments" not in step._options
+        self._data = {place: _shown(value) for place, value in given.items() if is_shown and _is_data(value)}
+        self._objects = {place: Snapshot.of(given[place], _MOST_VALUES) for place in given.keys() - self._data.keys()}
+
+    def added_to(self, answer: dict[str, Any]) -> dict[str, Any]:
+        """Add the new values of changed arguments to an attempt's answer. Raises `NotStorable`, as a result does."""
+        given, name = _by_place(self._step), self._step.name
+        for place, snapshot in self._objects.items():
+            if next(snapshot.changes(Snapshot.of(snapshot.value, _MOST_VALUES)), None) is not None:
+                _warn(name, place)
+        changes = {
+            place: record(given[place], object, f"the changed argument {place} of {name}")
+            for place, before in self._data.items()
+            if _shown(given[place]) != before
+        }
+        return answer | {"type": answer.get("type", {}) | {"changed": changes}} if changes else answer
+
+
+def restore_arguments(step: Step, changes: dict[str, Any]) -> None:
+    given = _by_place(step)
+    for place in changes.keys() & given.keys():
+        data, shape = changes[place]
+        _assign(given[place], replay(data, shape, object))
+
+
+def _by_place(step: Step) -> dict[str, Any]:
+    return {str(place): value for place, value in enumerate(step._args, 1)} | step._kwargs
+
+
+def _is_data(value: Any) -> bool:
+    return isinstance(value, (list, dict, set)) or is_record(value) and hasattr(value, "__dict__")
+
+
+def _shown(value: Any) -> Any:
+    return to_json(value, "an argument", lenient=True)
+
+
+def _assign(old: Any, new: Any) -> Any:
+    """Give `old` the content of `new`, so that other references to it and to its named parts see the change."""
+    # A `defaultdict` is stored as a plain one.
+    is_alike = isinstance(old, type(new)) if type(new) in (list, dict, set) else type(old) is type(new)
+    if not (is_alike and _is_data(old)):
+        return new
+    if isinstance(old, (list, set)):
+        old.clear()
+        (old.extend if isinstance(old, list) else old.update)(new)
+    elif isinstance(old, dict):
+        merged = {name: _assign(old.get(name), part) for name, part in new.items()}
+        old.clear()
+        for name, part in merged.items():
+            old[name] = part
+    else:
+        _assign(vars(old), vars(new))
+    return old
 
 
 @functools.lru_cache(1000)
-def _warn(step: str, argument: int | str) -> None:
+def _warn(step: str, argument: str) -> None:
     # A filter could turn `warnings.warn` into an exception, in a step that has had its effect.
     _log.warning(
-        "the argument %s of the step %s has changed while the step ran. A replay skips the step, so that change is "
-        "gone after a crash or a wait: return the new value from the step",
+        "the argument %s of the step %s has changed while the step ran, and is no plain data. A replay skips the step, "
+        "so that change is gone after a crash or a wait: return the new value from the step",
         argument,
         step,
     )

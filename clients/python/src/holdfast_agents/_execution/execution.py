@@ -31,6 +31,7 @@ from ..retries import Exceptions
 from ..steps import Step
 from . import receptions, refusals, threads, timers, turns, undo_references
 from .activity import Activity
+from .arguments import restore_arguments
 from .branches import Branches
 from .causes import failure_of
 from .cleanup import is_cleaning_up
@@ -449,6 +450,8 @@ class Execution:
                 self.leaves_as_crash(error)
                 raise
         step._verify(reply)
+        if asked.call is None and (changes := (reply.get("type") or {}).get("changed")):
+            restore_arguments(step, changes)
         return step._restored(self._outcome(step.name, reply, asked.cause), reply)
 
     def _outcome(self, name: str, reply: Message, cause: Exception | None) -> Any:

@@ -9,7 +9,6 @@ from typing import Any, Protocol, TypeVar
 
 from .. import calls
 from .._bridge.connection import Message
-from .._collisions import warn
 from ..errors import Invalid
 
 T = TypeVar("T")
@@ -43,17 +42,17 @@ def active() -> Recorder | None:
     return current.get() if calls.current.get() is None else None
 
 
-def check_unrecorded(name: str, is_guarded: bool = False) -> None:
+def check_unrecorded(name: str) -> None:
     """Call this before an effect that has no recorder. It objects if the caller is a bare thread of a run's code."""
     if (stop := in_bare_thread.get()) is None or calls.current.get() is not None:
         return
-    remedy: str = "use a ThreadPoolExecutor, or give the thread run.step"
-    if is_guarded:
-        reason: str = f"{name} would skip its approval, lock, reads or writes in a bare thread: {remedy}"
-        # The thread's exception does not reach the code.
-        stop(reason)
-        raise Invalid(reason)
-    warn(f"{name} is no step in a bare thread, so each execution of the run's code repeats it: {remedy}")
+    reason: str = (
+        f"{name} was not called, because it is no step in a bare thread, so each execution of the run's code would "
+        "repeat it: use a ThreadPoolExecutor, or give the thread run.step"
+    )
+    # The thread's exception does not reach the code.
+    stop(reason)
+    raise Invalid(reason)
 
 
 @contextmanager

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
 import functools
 import threading
@@ -17,10 +18,10 @@ from .._findings import Findings
 from .._process import is_caused_by_exit
 from .._values.encoding import from_text
 from ..calls import Call
-from ..errors import describe, to_answer
+from ..errors import NotStorable, describe, to_answer
 from ..steps import Step
 from . import emitter, threads, turns
-from .arguments import watched_arguments
+from .arguments import WatchedArguments
 from .attempts import Attempt
 from .recording import setting
 from .repetitions import repeat_reads
@@ -37,6 +38,7 @@ class StepRequest:
         self.call: Call | None = None
         self.cause: Exception | None = None
         """What the function has raised in its last attempt here."""
+        self._watched: WatchedArguments | None = None
         self._is_withdrawn = False
         self._attempt: asyncio.Task[None] | None = None
         self._unanswered: int | None = None
@@ -184,16 +186,23 @@ class StepRequest:
         outer, outer_turns = calls.current.set(call), turns.current.set(None)
         output = emitter.current.set((call, emitter.Emitter(request.connection.send, call=number)))
         failure: BaseException | None = None
+        is_watched = False
         try:
             if event.get("look_up"):
                 answer = await step._look_up(call, blocks)
             else:
                 run_hooks("before", call)
                 edited = step._edited(asked, arguments) if "arguments" in event else step
-                with tracing.attempt(call, event.get("trace")), watched_arguments(edited):
+                # The code has other objects than a call whose arguments a person has changed.
+                is_watched = edited is self._step and not step._is_undo
+                if is_watched and self._watched is None:
+                    self._watched = WatchedArguments(step)
+                with tracing.attempt(call, event.get("trace")):
                     value = await Attempt(edited, request, number).call(findings, blocks)
                 run_hooks("after", call)
                 answer = step._answer(value)
+                if is_watched and self._watched is not None:
+                    answer = self._watched.added_to(answer)
             request.connection.send({"op": "answer", "call": number, **findings.added_to(answer)})
         except BaseException as error:
             failure = error
@@ -214,7 +223,12 @@ class StepRequest:
             raise self._execution.suspend()
         if is_own:
             self.cause = failure
-        request.connection.send({"op": "answer", "call": number, **findings.added_to(step._failure(failure))})
+        answer = step._failure(failure)
+        if is_watched and self._watched is not None:
+            # The function's own failure says more than that its argument cannot be stored.
+            with contextlib.suppress(NotStorable):
+                answer = self._watched.added_to(answer)
+        request.connection.send({"op": "answer", "call": number, **findings.added_to(answer)})
 
     def _fail(self, number: int, code: str, message: str, may_run_on: bool = False) -> None:
         error = {"code": code, "message": message, "may_run_on": may_run_on}

@@ -60,10 +60,10 @@ class Snapshot:
             parts = dict(value) if isinstance(value, dict) else dict(enumerate(list(value)))
             snapshot.has_names = isinstance(value, dict) and {str, int}.issuperset(map(type, parts))
         else:
-            is_record: bool = _is_record(value)
-            parts = _attributes(value) if is_record or not outer or not _is_of_library(type(value)) else {}
+            has_fields: bool = is_record(value)
+            parts = _attributes(value) if has_fields or not outer or not _is_of_library(type(value)) else {}
             # An inner object of another kind may be a client or a connection, so it is watched but never taken apart.
-            snapshot.has_names = is_record or not outer
+            snapshot.has_names = has_fields or not outer
         hidden: set[str] = _hidden_fields(value)
         for name, part in parts.items():
             snapshot.parts[name] = cls._guarded(part, (*outer, id(value)), left)
@@ -133,7 +133,7 @@ def _is_row(value: Any) -> bool:
     return "_sa_instance_state" in attributes or "_state" in attributes and hasattr(type(value), "_meta")
 
 
-def _is_record(value: Any) -> bool:
+def is_record(value: Any) -> bool:
     return dataclasses.is_dataclass(value) or is_model(type(value)) or isinstance(value, types.SimpleNamespace)
 
 
