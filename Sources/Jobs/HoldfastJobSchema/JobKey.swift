@@ -72,6 +72,8 @@ package enum JobKey: String, Sendable, CaseIterable {
     case unique = ":hf:unique"
     /// The functions that only guarded producers may enqueue.
     case guarded = ":hf:guarded"
+    /// For the digest of an id that a caller has chosen, the digest of its job's call; see `Lua.create`.
+    case used = ":hf:used:*"
     /// For a kind and an id; see `IDReservation`.
     case reserved = ":hf:reserved:*:*"
 

@@ -3,7 +3,7 @@ package import HoldfastRedis
 /// The words with which the scripts of jobs answer. The comment of each script says what they mean there.
 package enum JobReply: String, CaseIterable {
     /// To a producer.
-    case ok, live, lost, guarded
+    case ok, live, other, lost, guarded
     /// About the outcome of an execution.
     case finished, failed, requeued, scheduled, returned, stopped, repeated, stale, gone, dropped
     /// To an operator.

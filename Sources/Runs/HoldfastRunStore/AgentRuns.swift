@@ -196,6 +196,7 @@ public struct AgentRuns: Sendable {
                 case .cancellation: sealer.entry(cancellation, of: id)
                 case .reservation: RedisArgument(reservation)
                 case .idOrigin: isDrawn ? "drawn" : request.isUnnamed ? "generated" : "chosen"
+                case .keepsID: !isDrawn && request.hasCallersID ? 1 : 0
                 case .eventKeys: RedisArgument(request.eventKeys.joined(separator: " "))
                 case .takeover: prepared?.argument(for: id, sealer) ?? ""
                 case .deadline: deadline.map { RedisArgument($0.seconds) } ?? ""
@@ -225,6 +226,10 @@ public struct AgentRuns: Sendable {
             if case .refusal(_, let reason, let isFinal)? = prepared, isFinal || !mayRetry { throw .wrongState(reason) }
             if mayRetry { return nil }
             throw .wrongState("the run \(request.originals.last ?? "") keeps changing: fork it when it waits")
+        case ("used", _):
+            throw .wrongState(
+                "a run whose record has gone had the id \(id), so a new one could repeat its effects: choose another "
+                    + "id, or free this one with 'holdfast agent forget-ids \(id.shellWord)'")
         case ("other", _): throw .otherRequest(run: id)
         default: throw .damaged("the store gave an unknown reply")
         }

@@ -105,6 +105,7 @@ extension TransactionTests {
             }
             let result = try await site.result(of: run, workflow)
             _ = try await site.runs.erase(.context(name: "customer", value: customer))
+            #expect(try await site.runs.forget(id: run))
             return result
         }
         #expect(try await deposit(5, customer: "ann") == 5)

@@ -173,7 +173,7 @@ def test_a_letter_that_may_begin_a_secret_holds_nothing_else_back(client, name):
 
 def test_a_new_run_does_not_get_the_stream_that_an_earlier_release_has_left(client, name):
     execute(name, lambda run: hf.emit_text("old"))
-    store("DEL", key_of(name, "run"), key_of(name, "journal"))
+    store("DEL", key_of(name, "run"), key_of(name, "journal"), "rq:hf:ids")
     execute(name, lambda run: hf.emit_text("new"))
     assert shown(client.stream(name)) == "new"
 

@@ -11,9 +11,15 @@ extension BridgeSession {
         let job: NewJob = NewJob(payload, options: try fields.jobOptions())
         let queue: Queue = try await queue(fields)
         guard let id = job.options.id else { return .string(try await queue.enqueue([job])[0].text) }
-        if try await !queue.enqueueOnce(job), let known = try await queue.fetch(id),
-            try known.queue != queue.name || !known.payload().isSameCall(as: payload)
-        {
+        if try await queue.enqueueOnce(job) { return .string(id.text) }
+        guard let known = try await queue.fetch(id) else {
+            // A step that is repeated needs only to know that its job was enqueued.
+            if fields.flag("in_run") { return .string(id.text) }
+            throw BridgeError(
+                .wrongState,
+                "the job \(id) was enqueued within the last day, and its record has gone: pass again=True to repeat it")
+        }
+        guard try known.queue == queue.name && known.payload().isSameCall(as: payload) else {
             throw BridgeError(
                 .otherRequest, "the job \(id) has another function, arguments or queue: choose another id")
         }
@@ -96,6 +102,7 @@ extension Fields {
     fileprivate func jobOptions() throws -> JobOptions {
         var options: JobOptions = JobOptions()
         options.id = try optionalText("job").map { try JobID($0) }
+        options.isAgain = flag("again")
         options.timeout = try span("timeout")
         options.start = try span("delay").map { .after($0) }
         options.resultTTL = try span("keep_for").map { .span($0) }

@@ -18,6 +18,7 @@ struct AgentCommand: AsyncParsableCommand {
             AgentNew.self, AgentCheck.self, AgentRun.self, AgentList.self, AgentShow.self, AgentWatch.self,
             AgentApprovals.self, AgentApprove.self, AgentDeny.self, AgentUnfinished.self, AgentDismiss.self,
             AgentSay.self, AgentSend.self, AgentResume.self, AgentCancel.self, AgentFork.self, AgentExport.self,
-            AgentDelete.self, AgentErase.self, AgentArchive.self, AgentEncrypt.self, AgentSchedule.self,
+            AgentDelete.self, AgentForgetIDs.self, AgentErase.self, AgentArchive.self, AgentEncrypt.self,
+            AgentSchedule.self,
         ])
 }

@@ -9,9 +9,8 @@ struct AgentDelete: AsyncParsableCommand {
         commandName: "delete", abstract: "Delete the records of runs that have ended: by their ids, or by their age.",
         discussion: """
             Records are deleted automatically 30 days after the end of a run, unless its agent file, --keep-for or an \
-            archive says otherwise. Do not give a new run the id of a deleted one: its calls would have the same keys, \
-            and could get the old results. The run's thread forgets it. 'holdfast agent erase' deletes all data of a \
-            thread or a customer.
+            archive says otherwise. The id of a deleted run stays in use; see 'holdfast agent forget-ids'. The run's \
+            thread forgets it. 'holdfast agent erase' deletes all data of a thread or a customer.
 
             --older-than leaves a run whose parent is there and has not completed, because the parent may still need \
             its result. With --export, a run is deleted only after its line is on the disk. If the command is \

@@ -73,7 +73,7 @@ struct EnqueueCommand: AsyncParsableCommand {
         guard let head else { return arguments }
         // The words of a command, such as `gzip -9`, stay as they are.
         let end = arguments.firstIndex(of: "--") ?? arguments.count
-        let flags: Set<String> = ["--wait", "--json", "--quiet", "--adopt", "--or-failed", "--at-front"]
+        let flags: Set<String> = ["--wait", "--json", "--quiet", "--adopt", "--or-failed", "--at-front", "--again"]
         func isNegative(_ word: String) -> Bool { word.first == "-" && word.dropFirst().first?.isNumber == true }
         return arguments.enumerated().map { place, argument in
             guard place >= head, place < end, isNegative(argument) else { return argument }

@@ -5,8 +5,11 @@ import HoldfastRuntime
 
 /// How a job is enqueued, on the command line.
 struct EnqueueOptions: ParsableArguments {
-    @Option(help: "The job's id. Refused while another job with this id waits or runs. Default: a random id.")
+    @Option(help: "The job's id. Refused if a job has it, or has had it within a day. Default: a random id.")
     var id: String?
+
+    @Flag(help: "Run the job even if one with this id has ended.")
+    var again = false
 
     @Option(
         help: ArgumentHelp("Do not start before this time, in ISO 8601: 2026-12-24T18:00:00Z.", valueName: "date"))
@@ -87,6 +90,7 @@ struct EnqueueOptions: ParsableArguments {
         options.atFront = atFront
         options.description = description
         options.id = try id.map { try JobID($0) }
+        options.isAgain = again
         options.start = try start()
         options.unique = unique.map { JobOptions.UniqueKey($0, whenLive: adopt ? .adopt : .refuse) }
         options.dependencies = try GivenList.words(dependencies).map { try JobID($0) }

@@ -63,6 +63,7 @@ extension GatewayServices {
             .required("function", .string(length: 1...512, description: "Its name, such as tasks.resize.")),
             .optional("queue", .string(length: 1...128, default: "default")),
             .optional("id", .string(length: 1...256, description: "Chosen by the gateway if missing.")),
+            .optional("again", .boolean(description: "Runs the job even if one with this `id` has ended.")),
             .optional("timeoutSeconds", .integer(1...31_536_000, description: "For one execution.", default: 180)),
             .optional("delaySeconds", .integer(0...31_536_000, description: "When the job enters its queue.")),
             .optional("resultSeconds", .integer(0...31_536_000, description: "How long the result is kept.")),
@@ -85,6 +86,7 @@ extension GatewayServices {
             keywordsJSON: body["keywords"]?.text)
         var options = JobOptions()
         options.id = try call.chosenID.map { try JobID($0) }
+        options.isAgain = body["again"] == true && body["id"] != nil
         options.timeout = body["timeoutSeconds"]?.integer.map { .seconds($0) }
         options.start = body["delaySeconds"]?.integer.map { .after(.seconds($0)) }
         options.resultTTL = body["resultSeconds"]?.integer.map { .span(.seconds($0)) }
@@ -95,7 +97,7 @@ extension GatewayServices {
         try await check(job: body["id"]?.string, body["function"]?.string ?? "", in: queue.name.text, call.caller)
         let job: NewJob = try await jobGuard.admit(
             NewJob(payload, options: options), to: queue, isIDDerived: body["id"]?.string == nil)
-        // An id that the client chose may be used again after the job has ended, as everywhere.
+        // The repetition of an id in the body is refused, and that of an idempotency key gets the first answer.
         guard body["id"] == nil, let id = options.id else {
             return enqueued(try await queue.enqueue([job])[0], isNew: true)
         }

@@ -50,6 +50,9 @@ extension JobOption {
 extension JobOption {
     public static func id(_ id: JobID) -> JobOption { JobOption { $0.id = id } }
 
+    /// Lets the job have the id of one that has ended.
+    public static var again: JobOption { JobOption { $0.isAgain = true } }
+
     /// Allows only one live job with this key; see ``JobOptions/UniqueKey``.
     public static func unique(
         _ key: String, whenLive: JobOptions.UniqueKey.WhenLive = .refuse

@@ -5,8 +5,12 @@ import HoldfastValues
 /// How a job is enqueued. The defaults are RQ's. Can be written as a list: `[.id(id), .front]`.
 public struct JobOptions: Sendable {
     /// The job's id; nil means a new random one. If you choose a meaningful id, you cannot enqueue a second job with it
-    /// while the first one is live.
+    /// while the first one has its record, nor for a day after the first one was due.
     public var id: JobID?
+    /// Whether the ``id`` of a job that has ended may be used again, as in RQ.
+    public var isAgain = false
+    /// False for an id that Holdfast has derived, and that something else protects when its record is gone.
+    package var isIDChosen = true
     /// The time limit for one execution; nil means none.
     public var timeout: Duration? = .seconds(180)
     /// How long the record and the result stay after a success; nil means the worker's default (500 s).

@@ -5,7 +5,9 @@ extension NewJob {
     func placement() throws(JobsError) -> [UInt8] {
         var placement = Placement()
         if options.atFront { placement.front = true }
-        if options.isOnce { placement.once = true }
+        let isChosen = options.id != nil && options.isIDChosen
+        if isChosen { placement.chosen = true }
+        if options.keepsEndedID { placement.once = true }
         if options.generation > 0 { placement.generation = options.generation }
         placement.ttl = options.queueTTL?.secondsRoundedUp
         switch options.start {
@@ -31,6 +33,7 @@ extension NewJob {
     /// ``JobScripts/enqueue`` reads this.
     private struct Placement: Encodable, Equatable {
         var front: Bool?
+        var chosen: Bool?
         var once: Bool?
         var generation: Int?
         var ttl: Int64?
@@ -44,4 +47,9 @@ extension NewJob {
         var limit: String?
         var reservation: String?
     }
+}
+
+extension JobOptions {
+    /// Whether an earlier job with this id prevents the new one, even if it has ended.
+    var keepsEndedID: Bool { isOnce || id != nil && isIDChosen && !isAgain }
 }

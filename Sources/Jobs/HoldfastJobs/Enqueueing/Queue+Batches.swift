@@ -62,7 +62,7 @@ extension QueuePartition {
             let parts = (reply.array ?? []).compactMap(\.text)
             let found = parts.dropFirst().map { JobID(unchecked: $0) }
             if parts.first == JobReply.lost.rawValue { throw Self.spoiled }
-            if parts.first == JobReply.live.rawValue {
+            if parts.first == JobReply.live.rawValue || parts.first == JobReply.other.rawValue {
                 live += found
             } else {
                 for (id, other) in zip(ids, found) where id != other { renamed[id] = other }

@@ -57,14 +57,14 @@ extension Queue {
         return try await partitions.first.write(jobs, ids: jobs.map { $0.options.id ?? .fresh(client.runtime) })
     }
 
-    /// Enqueues a job unless its id has a record, even that of a job that has ended. Looking first would not do: the
-    /// first job can come and go between the look and the enqueueing.
+    /// Enqueues a job unless its id is in use. Looking first would not do: the first job can come and go between the
+    /// look and the enqueueing.
     /// - Parameter partition: The partition of ``client`` that has the run whose call enqueues the job. It gets the
     ///   job, unless the options need another one.
     /// - Returns: whether this call has enqueued it.
     package func enqueueOnce(_ job: NewJob, beside partition: RedisClient? = nil) async throws(JobsError) -> Bool {
         var job = job
-        job.options.isOnce = true
+        job.options.isOnce = !job.options.isAgain
         do throws(JobsError) { _ = try await enqueue([job], beside: partition) } catch {
             guard error.code == .alreadyLive, let id = job.options.id, error.ids.contains(id) else { throw error }
             return false
@@ -76,7 +76,9 @@ extension Queue {
         let names = ids.prefix(5).map(\.text).joined(separator: ", ")
         let verb = ids.count > 5 ? " and \(ids.count - 5) more are" : ids.count > 1 ? " are" : " is"
         var error = JobsError(
-            .alreadyLive, "the job \(names)\(verb) live already: wait for its end, or use another id or unique key")
+            .alreadyLive,
+            "the job \(names)\(verb) enqueued already: use another id or unique key. To repeat a job "
+                + "that has ended under its id, give again=True, .again or --again")
         error.ids = ids
         return error
     }
@@ -108,6 +110,10 @@ extension QueuePartition {
         let parts = (reply.array ?? []).compactMap(\.text)
         if let function, parts.first == JobReply.guarded.rawValue { throw .guarded(function) }
         let answered = parts.dropFirst().map { JobID(unchecked: $0) }
+        if parts.first == JobReply.other.rawValue {
+            throw JobsError(
+                .alreadyLive, "another call has had the id \(answered[0]) within the last day: choose another id")
+        }
         guard parts.first == JobReply.live.rawValue else { return answered.isEmpty ? ids : answered }
         throw Queue.alreadyLive(answered)
     }

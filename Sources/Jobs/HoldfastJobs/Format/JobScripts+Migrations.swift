@@ -25,6 +25,22 @@ extension JobScripts {
             call('ZREM', P .. ':hf:attached', id)
           end
           if #runs == most then return false end
+          -- The ids of runs outlive their records. No run changes its status meanwhile, so places can be counted.
+          local places = P .. ':hf:format:places'
+          for _, status in ipairs({ 'pending', 'queued', 'running', 'waiting', 'completed', 'stopped', 'failed',
+            'cancelled' }) do
+            local from = tonumber(call('HGET', places, status)) or 0
+            local ids = call('ZRANGE', P .. ':hf:runs:' .. status, from, from + most - 1, 'WITHSCORES')
+            for at = 1, #ids, 2 do
+              local second = math.floor(ids[at + 1] / 1000)
+              call('ZADD', P .. ':hf:ids', second, string.sub(redis.sha1hex(ids[at]), 1, 20))
+            end
+            if ids[1] then
+              call('HINCRBY', places, status, #ids / 2)
+              return false
+            end
+          end
+          call('DEL', places)
           -- A paused cron entry got a time when it was defined again.
           for _, name in ipairs(call('SMEMBERS', P .. ':hf:cron:paused')) do
             call('ZREM', P .. ':hf:cron:next', name)

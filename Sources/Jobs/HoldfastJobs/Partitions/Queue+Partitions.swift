@@ -32,7 +32,7 @@ extension Queue {
             case .taken(let records):
                 // A job that is enqueued again goes where its record, its token and its dependents are.
                 guard required == nil, records.allSatisfy({ $0.partition === records[0].partition }) else {
-                    throw try await refusal(of: records, isOnce: jobs.contains(where: \.options.isOnce))
+                    throw try await refusal(of: records, isOnce: jobs.contains(where: \.options.keepsEndedID))
                 }
                 required = records[0].partition
             }

@@ -25,18 +25,19 @@ extension JobScripts {
               - The placement is '' or a JSON object: `front`; `ttl` (seconds in the queue); `at` (Unix seconds) or
                 `delay` (seconds); `unique` (a key) and `adopt` (return the live job of that key instead of refusing);
                 `after` (ids) and `tolerant` (their failure is fine too); `group`; `limit` (a key); `once` (a job with
-                this id that has ended counts as live); `reservation` (the token of an `IDReservation`).
+                this id that has ended counts as live); `chosen` (the id outlives the record); `reservation` (the token
+                of an `IDReservation`).
               - The script itself sets the fields `status`, `created_at` and `enqueued_at`, by the server's clock.
               - One more argument may follow the sections: a function that must not be in `RQKeys/guarded`.
             - Returns: `{'ok'}`. Or `{'ok', id, …}` with one id per job, if live jobs were adopted in place of some. Or
-              `{'live', id, …}`: the live jobs (created, waiting, running, deferred or scheduled) that prevent it. Or
-              `{'guarded'}`. Or an error that names a key of the wrong type, or a reservation that has lapsed. Then no
-              job is written.
+              `{'live', id, …}`: the live jobs (created, waiting, running, deferred or scheduled) that prevent it, or
+              `{'other', id, …}` if another call, whose record is gone, had one of these ids. Or `{'guarded'}`. Or an
+              error that names a key of the wrong type, or a reservation that has lapsed. Then no job is written.
 
             Atomic: no other client sees a record that is not in its queue yet, or takes an id or a unique key between
-            the test and the write. The id of a job that has ended (finished, failed, stopped, canceled) can be used
-            again: its old record, results and registry entries are deleted, and only its execution token goes on
-            counting.
+            the test and the write. Without `once`, the id of a job that has ended (finished, failed, stopped, canceled)
+            can be used again: its old record, results and registry entries are deleted, and only its execution token
+            goes on counting.
 
             Most jobs have new ids and go to the end of the queue. They cost one command each.
             """,
@@ -90,7 +91,8 @@ extension JobScripts {
     /// - Parameter renamed: In Lua, the jobs of earlier pieces that were replaced by live ones.
     static func judgeSections(renamed: String = "{}") -> LuaFragment {
         LuaFragment(
-            needs: "NOTHING P actual field liveHolder misfit queue sections standing", defines: "live jobs renamed",
+            needs: "NOTHING P actual field liveHolder misfit queue sections standing incomplete usedKey digestOf",
+            defines: "live jobs renamed",
             names: sectionNames + Stage.names(from: 2),
             """
             local live, jobs, renamed = { $reply.live }, {}, \(renamed)
@@ -101,10 +103,12 @@ extension JobScripts {
                 \(IDReservation.check(.job, id: "job", token: "extras.reservation"))
                 \(uniqueGuard)
                 local state = standing(job)
-                local isKept = extras.once and state == 'over' and (not extras.generation $
+                local isKept = extras.once and state == 'over' and not incomplete(job) and (not extras.generation $
                   or actual(job) == $status.finished
                   or (tonumber(field($key.job(job), $field.generation)) or 0) >= extras.generation)
-                if state == 'live' or isKept then live[#live + 1] = job end
+                local used = extras.once and extras.chosen and state == 'free' and redis.call('GET', usedKey(job))
+                if used and used ~= digestOf(queue, $job.data(at)) then live[1] = $reply.other end
+                if state == 'live' or isKept or used then live[#live + 1] = job end
                 if holder and holder ~= job then
                   if extras.adopt then renamed[job] = holder else live[#live + 1] = holder end
                 end

@@ -67,7 +67,12 @@ extension Lua {
     private static let dependenciesBehindHead: String =
         "@1 .. '\(JobKey.dependencies.text([]).dropFirst(JobKey.job.text([]).count))' .. @2 .. $tail.dependencies"
 
+    /// For how many seconds after a job was due its chosen id stays in use, even without its record.
+    private static let idLifetime = 86_400
+
     /// Writes the records of new jobs.
+    /// - `usedKey(job)` is the key that outlives the record of a job whose id was chosen. It has
+    ///   `digestOf(queue, data)`.
     /// - `misfit(job, renamed)` returns an error if a key that `create` uses for the job has the wrong type, else nil.
     ///   Scripts must call it before their first write, like `closedTo`.
     /// - `create(job, renamed)` writes a job and enqueues, schedules or defers it. `job` has `queue`, `id`, `extras`
@@ -77,7 +82,7 @@ extension Lua {
     ///   must be called last.
     static let create: LuaFragment = LuaFragment(
         needs: "ISO NOW P SEC actual append closedTo fill incomplete limit line ring spoil wrong",
-        defines: "NOTHING lists lines keys misfit clear hold waits rename create flush",
+        defines: "NOTHING lists lines keys misfit clear hold waits rename usedKey digestOf create flush",
         names: names + .macros(["dependencies": dependenciesBehindHead]),
         """
         local NOTHING, lists, lines, keys = {}, {}, 0, {}
@@ -148,10 +153,17 @@ extension Lua {
           end
           return changed and names
         end
+        local function usedKey(job) return $key.used(string.sub(redis.sha1hex(job), 1, 20)) end
+        local function digestOf(queue, data) return string.sub(redis.sha1hex(queue .. ' ' .. data), 1, 12) end
         local function create(job, renamed)
           local queue, extras, hash = job.queue, job.extras, $key.job(job.id)
           if job.over then clear(job.id) end
           local due = extras.at or (extras.delay and NOW + extras.delay)
+          if extras.chosen then
+            local seconds = math.ceil(\(idLifetime) + math.max(0, (due or NOW) - NOW))
+            local data = job.fields[2] or redis.call('HGET', hash, $field.data)
+            redis.call('SET', usedKey(job.id), digestOf(queue, data), 'EX', string.format('%d', seconds))
+          end
           if extras.unique then hold(extras.unique, job.id) end
           if extras.group then
             redis.call('SADD', $key.groups, extras.group)

@@ -31,7 +31,7 @@ extension AnyTool {
         .delegating(name: name, description: description, parameters: parameters, effect: effect) { call, context in
             let id = try JobID(context.workName)
             var options = options
-            options.id = id
+            (options.id, options.isIDChosen) = (id, false)
             options.resultTTL = options.resultTTL ?? .span(.seconds(7 * 86_400))
             (options.generation, options.isAtMostOnce) = (context.generation, !effect.isRepeatable)
             options.marks = context.witness?.marks

@@ -17,6 +17,7 @@ extension RunScripts {
         OwnerScripts.leaveLine, OwnerScripts.evict, OwnerScripts.adopt, OwnerScripts.attendance, RouteScripts.announce,
         RouteScripts.forward, RouteScripts.offer, RouteScripts.refuse, RunStore.abandonScript, RunStore.awaitScript,
         SharedGates.enter, SharedGates.settle, SharedGates.request, SharedGates.leave, RunStore.markScript,
+        UsedIDs.forget, UsedIDs.forgetOld,
         StreamScripts.append, StreamScripts.read, UnfinishedScripts.dismiss, UnfinishedScripts.settle,
     ]
 }

@@ -5,7 +5,7 @@ import HoldfastRedis
 extension RunScripts {
     enum Create: String, ScriptParameter {
         case id, agent, digest, stem, execution, home, keep, name, policy, parent, trace, webhook, secrets
-        case isOfCall, firstEntry, cancellation, reservation, idOrigin, eventKeys, takeover, deadline
+        case isOfCall, firstEntry, cancellation, reservation, idOrigin, eventKeys, takeover, deadline, keepsID
     }
 
     static let create = RedisScript(
@@ -33,11 +33,12 @@ extension RunScripts {
               - eventKeys: those of the request, separated by spaces.
               - takeover: the `Takeover` of a fork as JSON, or ''.
               - deadline: the seconds until the deadline of the request, or ''.
+              - keepsID: 1 if the id stays in use when the record has gone, else 0.
             - Returns: `{'created'}`, with the id of an active run that it has cancelled; `{'taken', queue, job, record,
               first entry}` the execution has the new run; `{'exists', status}` the same request has started the run
               before; `{'other'}` the id belongs to another request; `{'busy', id}` the thread has this active run;
               `{'orphan'}` the parent is ending; `{'limit'}` the runs above may start no more runs; `{'changed'}` the
-              run to take over has gone on.
+              run to take over has gone on; `{'used'}` a run whose record has gone had the id.
             Atomic: two requests at the same time start one run, a thread never has two active runs, and a cancellation
             of the parent either reaches the run or refuses it. A fork starts only as its unfinished original ends.
             """,
@@ -56,6 +57,8 @@ extension RunScripts {
                 if known.digest and token then call('ZREM', \(IDReservation.key(.run, id: "id")), token) end
                 if known.digest and known.digest ~= digest then return { 'other' } end
                 if known.digest then return { 'exists', known.status } end
+                local idDigest = keepsID == '1' and \(UsedIDs.digest("id"))
+                if idDigest and call('ZSCORE', $runKey.ids, idDigest) then return { 'used' } end
                 \(IDReservation.check(.run, id: "id", token: "token"))
                 local active = name ~= '' and live(field(thread(name), 'active')) or nil
                 if takeover and not isUnchanged(takeover) then return { 'changed' } end
@@ -68,6 +71,7 @@ extension RunScripts {
                   if (charge(parent, {}).runs or 1) < 1 then return { 'limit' } end
                   charge(parent, { runs = 1 })
                 end
+                if idDigest then call('ZADD', $runKey.ids, int(SEC), idDigest) end
                 if parent ~= '' then call('SADD', children(parent), id) end
                 call('HSET', run(id), $run.digest, digest, $run.stem, stem, $run.queue, home, $run.home, home,
                   $run.keep, keep, $run.thread, name, $run.parent, parent, $run.agent, agent, $run.created, micros,

@@ -87,6 +87,8 @@ extension RunStore {
 
     /// A previous worker may have enqueued it.
     func enqueueUnlessLive(_ job: NewJob, in queue: QueueName) async throws(JobsError) {
+        var job = job
+        job.options.isIDChosen = false
         do { try await Queue(queue, client: client, keys: keys).enqueue([job]) } catch {
             if error.code != .alreadyLive { throw error }
         }

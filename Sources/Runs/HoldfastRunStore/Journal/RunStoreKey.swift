@@ -15,6 +15,8 @@ package enum RunStoreKey: String, Sendable, CaseIterable {
     case recipient
     /// For a status, its runs by the time of their last change.
     case runs
+    /// The digests of the ids that callers have chosen, by the second of their use.
+    case ids
     /// The open questions, as `RUN:PLACE`.
     case approvals
     /// The counter of the fencing tokens of executions.

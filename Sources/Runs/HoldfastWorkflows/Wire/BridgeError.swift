@@ -52,6 +52,7 @@ package struct BridgeError: Error, Sendable, CustomStringConvertible {
         case is RedisError, LockError.unavailable, ResourceError.unavailable, RunError.store: .unavailable
         case let error as JobsError where error.code == .noSuchJob: .notFound
         case let error as JobsError where error.code == .wrongState: .wrongState
+        case let error as JobsError where error.code == .alreadyLive: .otherRequest
         case let error as JobsError: error.redis == nil ? .invalid : .unavailable
         default: .failed
         }

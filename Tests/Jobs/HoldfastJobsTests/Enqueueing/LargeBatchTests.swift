@@ -52,7 +52,7 @@ import Testing
             .limit("l", concurrency: 1), .limit("l", concurrency: 1), .queueTTL(.seconds(60)), .after(first),
             .unique("live", whenLive: .adopt), .id(JobID("over")),
         ] {
-            jobs.append(try NewJob("f", jobs.count, options: [option]))
+            jobs.append(try NewJob("f", jobs.count, options: [option, .again]))
         }
         // Waits for a job of an earlier piece that was replaced by a live one.
         jobs.append(try NewJob("f", options: [.after(JobID(unchecked: "j13"))]))

@@ -94,13 +94,29 @@ import Testing
             let queue = try redis.queue("q")
             let id = try JobID("again")
             for round in 1...3 {
-                try await queue.enqueue("f", options: .init(id: id))
+                try await queue.enqueue("f", options: [.id(id), .again])
                 let taken = try await redis.take(from: "q", lease: .seconds(60))
                 #expect(taken.map(\.token) == [Int64(round)] && taken.map(\.attempt) == [1])
                 #expect(try await redis.finish(taken[0], value: "\(round)") == "finished")
                 #expect(try await queue.wait(for: id, patience: .seconds(5)).value(as: Int.self) == round)
             }
             #expect(try await redis.text("XLEN", "rq:results:again") == "1")
+        }
+    }
+
+    @Test(arguments: [1, 3000]) func aChosenIDOutlivesItsRecord(others: Int) async throws {
+        try await withRedis { redis in
+            let (queue, id) = (try redis.queue("q"), try JobID("pay"))
+            let job = try NewJob("f", options: [.id(id), .delay(.seconds(86_400))])
+            try await queue.enqueue([job] + (0..<others).map { try NewJob("g", $0) })
+            try await JobAdministration(redis.client).delete(id)
+            for again in [job, try NewJob("other", options: [.id(id)])] {
+                let refusal = await #expect(throws: JobsError.self) { try await queue.enqueue([again]) }
+                #expect(refusal?.code == .alreadyLive)
+            }
+            #expect(try await queue.fetch(id) == nil)
+            let key = try #require(try await redis.keys(like: "rq:hf:used:*").first)
+            #expect(try await redis.client.send(RedisCommand("TTL", RedisArgument(key))).integer ?? 0 > 86_400)
         }
     }
 

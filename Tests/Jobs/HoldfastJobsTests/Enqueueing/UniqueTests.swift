@@ -52,7 +52,7 @@ import Testing
             let id = try JobID("j")
             try await queue.enqueue("f", options: [.id(id), .unique("k")])
             _ = try await redis.finish(redis.take(from: "q", lease: .seconds(60))[0], value: "1")
-            try await queue.enqueue("f", options: [.id(id)])
+            try await queue.enqueue("f", options: [.id(id), .again])
             #expect(try await queue.enqueue("f", options: [.unique("k")]) != id)
         }
     }

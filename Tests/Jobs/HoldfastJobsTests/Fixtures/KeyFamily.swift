@@ -15,7 +15,8 @@ struct KeyFamily: Hashable, CustomStringConvertible {
         if parts[1] == "hf" {
             // Ours: a kind, and for some a queue or a worker.
             let rest = parts[2].split(separator: ":", maxSplits: 1).map(String.init)
-            let hasName = ["keep", "ended", "due", "wake", "woken", "batch", "suspect", "postponed"].contains(rest[0])
+            let hasName = ["keep", "ended", "due", "wake", "woken", "batch", "suspect", "postponed", "used"].contains(
+                rest[0])
             pattern = hasName ? "\(parts[0]):hf:\(rest[0]):*" : key
         } else if parts[2].contains(":first_seen:") {
             pattern = "\(head):intermediate:first_seen:*"
@@ -93,7 +94,8 @@ struct KeyFamily: Hashable, CustomStringConvertible {
             ("rq:cron_schedulers", "zset", .never), ("rq:cron_scheduler:*", "hash", .always),
             ("rq:cron_jobs", "zset", .never), ("rq:cron_job:*:jobs", "zset", .always),
             ("rq:hf:cron", "hash", .never), ("rq:hf:cron:next", "zset", .never), ("rq:hf:unique", "hash", .never),
-            ("rq:hf:format", "string", .never), ("rq:hf:keep:*", "hash", .never), ("rq:hf:ended:*", "zset", .never),
+            ("rq:hf:used:*", "string", .always), ("rq:hf:format", "string", .never), ("rq:hf:keep:*", "hash", .never),
+            ("rq:hf:ended:*", "zset", .never),
             ("rq:rl-keys", "set", .never), ("rq:rl:*", "hash", .never), ("rq:hf:refill", "string", .always),
             ("rq:hf:due:*", "string", .always), ("rq:hf:wakes", "zset", .never), ("rq:hf:wake:*", "set", .never),
             ("rq:hf:woken:*", "hash", .always), ("rq:hf:staged", "zset", .never), ("rq:hf:batches", "zset", .never),

@@ -9,7 +9,7 @@ import Testing
         try await withRedis { redis in
             let (queue, id) = (try redis.queue("q"), try JobID("parent"))
             func take() async throws -> Execution { try await redis.take(from: "q", lease: .seconds(60))[0] }
-            _ = try await queue.enqueue("f", options: [.id(id)])
+            _ = try await queue.enqueue("f", options: [.id(id), .again])
             _ = try await redis.complete([(try await take(), .failure(reason: "no", retry: .never))])
             if !hasFailed {
                 try await JobAdministration(redis.client).requeue(id)
@@ -18,7 +18,7 @@ import Testing
             var options = JobOptions()
             options.dependencies = [id, try await queue.enqueue("other")]
             let child = try await queue.enqueue([NewJob(try JobPayload(function: "child"), options: options)])
-            _ = try await queue.enqueue("f", options: [.id(id)])
+            _ = try await queue.enqueue("f", options: [.id(id), .again])
             if hasFailed { #expect(try await redis.text("SCARD", "rq:job:parent:dependents") == "1") }
             for _ in 1...2 { _ = try await redis.finish(try await take(), value: "1") }
             #expect(try await queue.waiting(limit: 10) == child)
@@ -29,12 +29,12 @@ import Testing
         try await withRedis { redis in
             let (queue, id) = (try redis.queue("q"), try JobID("parent"))
             func take() async throws -> Execution { try await redis.take(from: "q", lease: .seconds(60))[0] }
-            _ = try await queue.enqueue("f", options: [.id(id)])
+            _ = try await queue.enqueue("f", options: [.id(id), .again])
             _ = try await redis.finish(try await take(), value: "1")
             let other = try await queue.enqueue("other")
             let child = try await queue.enqueue("child", options: [.after(id), .after(other)])
             let running = try await take()
-            _ = try await queue.enqueue("f", options: [.id(id)])
+            _ = try await queue.enqueue("f", options: [.id(id), .again])
             _ = try await redis.complete([(try await take(), .failure(reason: "no", retry: .never))])
             _ = try await redis.finish(running, value: "1")
             #expect(try await queue.counts().deferred == 1)
@@ -47,10 +47,10 @@ import Testing
     @Test func theTimeThatAParentMayWaitIsNotThatOfItsDependents() async throws {
         try await withRedis { redis in
             let (queue, id) = (try redis.queue("q"), try JobID("parent"))
-            _ = try await queue.enqueue("f", options: [.id(id)])
+            _ = try await queue.enqueue("f", options: [.id(id), .again])
             _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
             _ = try await queue.enqueue("child", options: [.after(id), .after(try await queue.enqueue("other"))])
-            _ = try await queue.enqueue("f", options: [.id(id), .queueTTL(.seconds(600))])
+            _ = try await queue.enqueue("f", options: [.id(id), .again, .queueTTL(.seconds(600))])
             _ = try await redis.finish(try await redis.take(from: "q", lease: .seconds(60))[0], value: "1")
             #expect(try await redis.text("TTL", "rq:job:parent:dependents") == "-1")
         }

@@ -37,7 +37,7 @@ import Testing
     @Test(arguments: outcomes) func theSecondJobIsLive(_ outcome: JobStatus) async throws {
         try await withOverwrittenJob(outcome) { redis, queue in
             let administration = JobAdministration(redis.client)
-            await #expect(throws: JobsError.self) { try await queue.enqueue("g", options: [.id(id)]) }
+            await #expect(throws: JobsError.self) { try await queue.enqueue("g", options: [.id(id), .again]) }
             await #expect(throws: JobsError.self) { try await queue.wait(for: id, patience: .milliseconds(20)) }
             #expect(try await administration.jobs(in: queue.name, .queued).map(\.status) == [.queued])
             #expect(try await administration.failed(queue.name).isEmpty)
@@ -68,7 +68,7 @@ import Testing
             if isRequeued {
                 try await JobAdministration(redis.client).requeue(id)
             } else {
-                try await queue.enqueue("f", options: [.id(id), .unique("k")])
+                try await queue.enqueue("f", options: [.id(id), .again, .unique("k")])
             }
             #expect(try await queue.waiting() == [id])
         }

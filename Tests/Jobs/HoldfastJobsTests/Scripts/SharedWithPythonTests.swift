@@ -155,7 +155,7 @@ import Testing
             try await queue.enqueue("f", options: [.limit("k", concurrency: 1)])
             try await queue.enqueue("f", options: [.id(id), .limit("k", concurrency: 1)])
             _ = try await redis.text("DEL", "rq:job:a")
-            try await queue.enqueue("f", options: [.id(id)])
+            try await queue.enqueue("f", options: [.id(id), .again])
             for taken in try await redis.take(2, from: "q", lease: .seconds(60)).reversed() {
                 _ = try await redis.finish(taken, value: "1")
             }

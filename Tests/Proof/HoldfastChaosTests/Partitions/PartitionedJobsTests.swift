@@ -71,7 +71,7 @@ import Testing
             let id = try JobID(store.name("again", in: 0))
             try await queue.enqueue("ok", options: [.id(id), .limit(limits[3])])
             try await JobAdministration(store.client).cancel(id)
-            try await queue.enqueue("ok", options: [.id(id)])
+            try await queue.enqueue("ok", options: [.id(id), .again])
             #expect(try await store.holders(of: "rq:job:\(id)") == [3])
 
             let first = try await queue.enqueue("ok", options: [.unique("{a}:1"), .limit("{a}:mail")])

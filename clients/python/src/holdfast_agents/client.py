@@ -396,11 +396,12 @@ class Client:
         timeout: Seconds | None = 180.0,
         attempts: int = 1,
         keep_for: Seconds | None = None,
+        again: bool = False,
     ) -> JobHandle:
         """The blocking form of `AsyncClient.enqueue`, which enqueues a job and returns its handle."""
         enqueueing = self._twin.enqueue(
             function, *args, kwargs=kwargs, queue=queue, id=id, delay=delay, timeout=timeout, attempts=attempts,
-            keep_for=keep_for,
+            keep_for=keep_for, again=again,
         )  # fmt: skip
         return self.job(finish(enqueueing))
 

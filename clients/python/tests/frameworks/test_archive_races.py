@@ -113,7 +113,8 @@ def race_a_start(both, name, place, agent, without=b""):
         both.move()
         holder.released.set()
         process.wait(PATIENCE)
-    assert both.client.info(name).status == "completed", "the id has started twice"
+    info = both.client.info(name)
+    assert info and info.status == "completed", "the id has started twice, or its run is hidden"
     return True
 
 

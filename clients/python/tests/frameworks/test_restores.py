@@ -150,6 +150,12 @@ class Search:
             else:
                 self.pair.client.approve(waiting.questions[0])
             return False
+        except hf.WrongState as refusal:
+            # The store still knows the id of a run that the archive has lost.
+            assert "forget-ids" in str(refusal)
+            if order in self.excused:
+                command("agent", "forget-ids", order)
+            return False
         return True
 
     def under_load(self, fault):

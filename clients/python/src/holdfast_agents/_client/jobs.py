@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from .._durations import Seconds
+from .._execution import recording
 from .._values.encoding import to_json
 from ..calls import current_call
 from ..errors import Invalid
@@ -29,6 +30,7 @@ class _JobRequests(_Requests):
         timeout: Seconds | None = 180.0,
         attempts: int = 1,
         keep_for: Seconds | None = None,
+        again: bool = False,
     ) -> AsyncJobHandle:
         """Enqueue a job for `holdfast worker`, and return its handle. This works on a Redis Cluster too.
 
@@ -38,11 +40,12 @@ class _JobRequests(_Requests):
             kwargs: Its keyword arguments.
             queue: The name of the queue.
             id: The job's id; a random one by default. While its record is kept, the same call enqueues it only once,
-                and another call raises `OtherRequest`.
+                and another call raises `OtherRequest`. Without the record, the same call raises `WrongState` for a day.
             delay: The job enters its queue after so many seconds, after this `timedelta`, or at this `datetime`.
             timeout: The time limit of one attempt in seconds, or None for no limit.
             attempts: How often a failing job is tried, up to 1000. The random pauses double from 1 s to an hour.
             keep_for: For how many seconds the record and the result stay after a success; 500 by default.
+            again: Whether to run the job even if one with this id has ended.
         """
         name = function if isinstance(function, str) else _importable_name(function)
         if rules_of(function).is_guarded:
@@ -58,6 +61,8 @@ class _JobRequests(_Requests):
             timeout=timeout,
             attempts=attempts,
             keep_for=keep_for,
+            again=again,
+            in_run=recording.current.get() is not None,
         )
         if (call := current_call()) is not None:
             call._findings.watch.note_job(job)

@@ -20,7 +20,9 @@ KEYS: dict[str, str] = {
 """For each request that needs one, the field without which it would happen twice."""
 
 # These differ between executions, or must stay out of the journal.
-_UNRECORDED: frozenset[str] = frozenset({"secrets", "trace", "delay", "token", "settings", "kind", "limits", "budget"})
+_UNRECORDED: frozenset[str] = frozenset(
+    {"secrets", "trace", "delay", "token", "settings", "kind", "limits", "budget", "in_run"}
+)
 
 
 def lacks_key(op: str, fields: Message) -> bool:
