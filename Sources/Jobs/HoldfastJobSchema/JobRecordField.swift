@@ -64,6 +64,8 @@ package enum JobRecordField: String, CaseIterable {
     case uniqueKey = "hf_unique"
     case generation = "hf_generation"
     case atMostOnce = "hf_at_most_once"
+    /// The `ToolGuard`s that the call of a run lacks, with spaces.
+    case lackedGuards = "hf_lacks"
     /// Its `WorkMarks`.
     case marks = "hf_marks"
     /// Its `TraceCarrier`.

@@ -378,7 +378,7 @@ def test_a_lock_never_waits_for_itself(client, name, effects):
 
 
 def test_a_tool_with_rules_is_not_enqueued_without_them(client):
-    with pytest.raises(hf.Invalid, match="run.job"):
+    with pytest.raises(hf.Invalid, match="make it a step of a workflow"):
         client.enqueue(hf.tool(approve=True)(twice))
 
 

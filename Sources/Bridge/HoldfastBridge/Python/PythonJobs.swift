@@ -2,6 +2,7 @@ import FoundationEssentials
 import HoldfastAgents
 package import HoldfastJobs
 import HoldfastRuntime
+import HoldfastValues
 import HoldfastWorkflows
 
 /// Runs RQ's jobs in warm Python processes. The worker keeps the lease and records the outcome, as for any job.
@@ -62,6 +63,22 @@ package struct PythonJobs: Sendable {
         return try answer.bytes("ok")
     }
 
+    /// Keeps the rules of a tool that a job is about to call, or refuses that call.
+    private static func admit(_ tool: Fields, _ context: JobContext) async throws {
+        let isOfRun = RunNames.isOfRun(id: context.jobID.text)
+        let wanted = ToolGuard.allCases.filter { tool.flag($0.rawValue) }
+        let lacked = isOfRun && !wanted.isEmpty ? try await context.lackedGuards() : ToolGuard.allCases
+        if let skipped = wanted.first(where: lacked.contains) {
+            throw BridgeError(
+                .invalid,
+                "\(try tool.text("name")) was not called, because this job would skip its \(skipped): make the "
+                    + "tool a step of a workflow")
+        }
+        // A run decides for itself whether its call is repeated.
+        guard !isOfRun, tool.flag("at_most_once"), try await !context.limitToOnce() else { return }
+        throw BridgeError(.leaseLost, "this worker has lost the job \(context.jobID), so its tool was not called")
+    }
+
     private static func serve(_ request: Fields, _ context: JobContext) async throws -> JSONValue {
         switch try request.text("op") {
         case "job.read":
@@ -70,6 +87,9 @@ package struct PythonJobs: Sendable {
         case "job.meta":
             if try await context.replaceMeta(try request.bytes("meta")) { return .null }
             throw BridgeError(.leaseLost, "this worker has lost the job \(context.jobID), and its meta was not saved")
+        case "job.tool":
+            try await admit(request, context)
+            return .null
         case let other: throw BridgeError(.version, "holdfast does not know the request \(other)")
         }
     }

@@ -1,6 +1,6 @@
 public import Foundation
 public import HoldfastRuntime
-import HoldfastValues
+package import HoldfastValues
 
 /// How a job is enqueued. The defaults are RQ's. Can be written as a list: `[.id(id), .front]`.
 public struct JobOptions: Sendable {
@@ -37,6 +37,8 @@ public struct JobOptions: Sendable {
     package var generation: Int = 0
     /// Whether the job fails if an execution is lost or cut off. Otherwise it returns to its queue.
     package var isAtMostOnce: Bool = false
+    /// What the run's call that enqueues the job does not do for its function.
+    package var lackedGuards: [ToolGuard] = []
     /// Where a worker with lock nodes marks each execution, so that it repeats none that the store has forgotten.
     package var marks: WorkMarks?
     /// The jobs that must have finished before this one starts, at most ``NewJob/maximumDependencies``. A job that does

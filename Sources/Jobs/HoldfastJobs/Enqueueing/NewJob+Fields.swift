@@ -21,6 +21,9 @@ extension NewJob {
         if let unique = options.unique { fields.append(JobField(.uniqueKey, unique.text)) }
         if options.generation > 0 { fields.append(JobField(.generation, "\(options.generation)")) }
         if options.isAtMostOnce { fields.append(JobField(.atMostOnce, "1")) }
+        if !options.lackedGuards.isEmpty {
+            fields.append(JobField(.lackedGuards, options.lackedGuards.map(\.rawValue).joined(separator: " ")))
+        }
         if let marks = options.marks { fields.append(JobField(.marks, marks.field)) }
         if let first = options.dependencies.first {
             fields.append(JobField(.dependencies, JSONList.write(plain: options.dependencies.map(\.text))))

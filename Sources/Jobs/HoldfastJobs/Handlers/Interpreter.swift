@@ -1,4 +1,5 @@
 import HoldfastRedis
+package import HoldfastValues
 
 /// Runs the functions of whole modules in another language, which finds them by their names.
 package struct Interpreter: Sendable {
@@ -35,6 +36,20 @@ extension JobContext {
         let reply: RedisReply = try await holder.send(
             RedisCommand("HGETALL", RedisArgument(keys.on(holder).job(job))).idempotent)
         return (reply.array ?? []).map { $0.bytes ?? [] }
+    }
+
+    /// See ``JobOptions/lackedGuards``.
+    package func lackedGuards() async throws(RedisError) -> [ToolGuard] {
+        let reply = try await client.send(JobRecordField.query([.lackedGuards], of: RedisArgument(keys.job(jobID))))
+        return (reply.array?.first?.text ?? "").split(separator: " ").compactMap { ToolGuard(rawValue: String($0)) }
+    }
+
+    /// Keeps the job from running again by itself, whatever becomes of this execution.
+    /// - Returns: false if this execution has lost the job. Then nothing was written.
+    package func limitToOnce() async throws(RedisError) -> Bool {
+        let arguments = [RedisArgument(keys.prefix)] + unsavedMeta.address
+        return try await client.run(JobScripts.limitToOnce, keys: [], arguments: arguments, idempotent: true).integer
+            == 1
     }
 
     /// Replaces the job's whole `meta`, as Python's `save_meta` does.

@@ -64,6 +64,28 @@ extension JobScripts {
             return out
             """)
 
+    enum LimitToOnce: String, ScriptParameter { case queue, job, execution }
+
+    static let limitToOnce = RedisScript(
+        name: "limitToOnce", names: Lua.names(with: LimitToOnce.self),
+        contract: """
+            Lets a running job fail, and not run again, if its execution fails or is lost.
+
+            - ARGV: prefix; queue, job and execution id.
+            - Returns: 1, or 0 if the execution is no longer registered; then nothing was written.
+
+            Atomic, so a job is either repaired before its function has begun, or never repeated.
+            """,
+        """
+        local P = $prefix
+        local hash = $key.job($arg.job)
+        if not redis.call('ZSCORE', $key.wip($arg.queue), $arg.job .. ':' .. $arg.execution) then return 0 end
+        if redis.call('EXISTS', hash) == 0 then return 0 end
+        redis.call('HSET', hash, $field.atMostOnce, 1, $field.retriesLeft, 0)
+        return 1
+        """
+    ).durable
+
     static let saveMeta = RedisScript(
         name: "saveMeta",
         names: Lua.names + .list("entry", of: "ARGV", from: 0, ["queue", "job", "execution", "meta"]),

@@ -14,7 +14,7 @@ public enum JobScripts {
         ] + operating + producing + cron
 
     /// Every script of this module, for reviewers and for the linter.
-    package static let catalogue: [RedisScript] = all + [enqueueCopies, findLost]
+    package static let catalogue: [RedisScript] = all + [enqueueCopies, findLost, limitToOnce]
 
     /// The scripts of producers and handlers, besides ``enqueue``.
     static let producing: [RedisScript] = [

@@ -1,5 +1,6 @@
 import HoldfastRuntime
 import Synchronization
+import HoldfastValues
 
 /// An attempt that has ended.
 struct AttemptEnd: Sendable {
@@ -148,6 +149,9 @@ extension CallExecutor {
         (context.values, context.thread) = (host.context, state.request?.thread)
         context.inheritedThread = state.request?.inherited?.thread
         context.generation = call.generation
+        let rules = order.tool.rules
+        if rules.approval.isNever { context.lackedGuards.append(.approval) }
+        if rules.names.locks.isEmpty, rules.names.writes.isEmpty { context.lackedGuards.append(.locks) }
         context.keyPlace = state.calls.keyPlace(of: index)
         if order.tool.effect != .pure {
             context.origin = state.calls.origin(of: index, in: run)

@@ -1,6 +1,7 @@
 public import HoldfastJobs
 import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// Tools that start a job or another run. The result comes later, and a durable run waits for it without a worker. The
 /// job or run is named after the key of the call, so an interrupted attempt finds it again.
@@ -34,7 +35,7 @@ extension AnyTool {
             (options.id, options.isIDChosen) = (id, false)
             options.resultTTL = options.resultTTL ?? .span(.seconds(7 * 86_400))
             (options.generation, options.isAtMostOnce) = (context.generation, !effect.isRepeatable)
-            options.marks = context.witness?.marks
+            (options.marks, options.lackedGuards) = (context.witness?.marks, context.lackedGuards)
             // In the run's own partition, the script that cancels the run cancels the job too.
             let own: RunStore = try await AgentRuns(queue.client, keys: queue.keys).store.holding(context.runID)
             do throws(JobsError) {

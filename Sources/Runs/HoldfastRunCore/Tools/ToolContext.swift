@@ -18,6 +18,8 @@ public struct ToolContext: Sendable, Hashable {
     /// How often the call was repeated on purpose. An attempt that was only interrupted is followed by one of the same
     /// generation, which must find the job or run of the first and not start another.
     package var generation: Int = 0
+    /// The rules that the call's tool does not have.
+    package var lackedGuards: [ToolGuard] = []
     /// Set if the call goes on under the idempotency key of a step that a ``RunRewind`` has set aside.
     package var keyPlace: CallPlace?
     /// What a run needs of this one if the call starts it.

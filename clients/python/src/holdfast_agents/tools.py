@@ -33,6 +33,13 @@ effect_names: set[str] = set()
 """The names of the tools of this process that have an effect."""
 
 
+class _RunningJob:
+    """The job of this process. It is no context variable, which a job's threads would lack."""
+
+    admit: typing.ClassVar[Callable[[Tool[..., Any]], None] | None] = None
+    """Raises if the job cannot keep a tool's rules."""
+
+
 class Tool(Generic[P, T]):
     """A function with its rules, made by `@hf.tool`. In a run's code, each call of it is a step."""
 
@@ -86,6 +93,8 @@ class Tool(Generic[P, T]):
             return typing.cast(T, recorder.call(self, args, kwargs))
         if (outer := calls.current.get()) is not None and outer._skips_rules and self._rules.is_guarded:
             self._report_skipped_rules(outer.name)
+        if (admit := _RunningJob.admit) is not None and (outer is None or outer._connect is None):
+            admit(self)
         if self.effect != "pure" or self._rules.is_guarded:
             recording.check_unrecorded(self.name)
         if outer is None or outer._connect is None or self.effect == "pure":

@@ -9,6 +9,8 @@ public struct ToolApproval: Sendable {
     public var excludesStarter: Bool = false
     /// Whether that person may approve with a token of the gateway.
     public var admitsStarter: Bool = false
+    /// Whether no call needs permission, whatever its arguments are.
+    package private(set) var isNever = false
     private var rule: @Sendable (JSONValue) -> Bool
 
     /// - Parameter rule: Whether a call with these arguments needs permission.
@@ -17,7 +19,11 @@ public struct ToolApproval: Sendable {
         self.rule = rule
     }
 
-    public static let never = ToolApproval { _ in false }
+    public static let never: ToolApproval = {
+        var approval = ToolApproval { _ in false }
+        approval.isNever = true
+        return approval
+    }()
     public static let always = ToolApproval { _ in true }
 
     /// Asks for permission when each of these arguments fits its schema, for example

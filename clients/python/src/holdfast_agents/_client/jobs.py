@@ -49,7 +49,7 @@ class _JobRequests(_Requests):
         """
         name = function if isinstance(function, str) else _importable_name(function)
         if rules_of(function).is_guarded:
-            raise Invalid(f"{name} would skip its approval, lock, reads or writes: call it with run.job in a workflow")
+            raise Invalid(f"{name} would skip its approval, lock, reads or writes: make it a step of a workflow")
         job = await self._call(
             "job.enqueue",
             function=name,

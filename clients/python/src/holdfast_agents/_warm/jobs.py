@@ -25,7 +25,8 @@ from rq.timeouts import JobTimeoutException
 
 from .. import _chaos, calls
 from .._bridge.connection import Message
-from ..errors import to_answer
+from ..errors import Invalid, to_answer
+from ..tools import Tool, _RunningJob
 from .channel import Channel
 from .error_reports import ErrorReports
 from .passwords import StorePassword
@@ -119,6 +120,7 @@ class Jobs:
     def __init__(self, channel: Channel, modules: list[str], store: str) -> None:
         self.channel, self._modules, self._store, self._allows_pickle = channel, modules, store, False
         self._functions: dict[str, Callable[..., Any]] = {}
+        self._called: object = None
         self._reports = ErrorReports(lambda: self.connection)
 
     @functools.cached_property
@@ -164,6 +166,7 @@ class Jobs:
             calls.current.set(calls.Call(name, event["key"], event["attempt"], job.id, event["token"]))
             is_trusted = serializer is DefaultSerializer
             function = self._function(name, is_trusted) if instance is None else getattr(instance, name)
+            self._called = function
             if event["callback"]:
                 self.channel.resolved(function(*self._callback_arguments(kwargs)))
                 return {}
@@ -173,6 +176,23 @@ class Jobs:
             return _later(job, value) if isinstance(value, rq.job.Retry) else _stored(value, name, serializer)
         except (Exception, SystemExit) as error:
             return self._failure(job, error)
+
+    def _admit(self, tool: Tool[..., Any]) -> None:
+        rules = {
+            "approval": tool._rules.has_approval,
+            "locks": bool(tool.locks or tool.writes),
+            "at_most_once": tool.effect in ("unprotected", "unprotected-fail"),
+        }
+        if not any(rules.values()):
+            return
+        with self.channel.asking:
+            if _RunningJob.admit is None:
+                raise Invalid(f"{tool.name} was not called, because the job of its thread has ended")
+            try:
+                self.channel.request("job.tool", name=tool.name, **rules)
+            except Invalid as error:
+                # A job that is the tool itself has done nothing. Any other one may have had effects before.
+                raise (_Unsuited(str(error)) if tool is self._called else error) from None
 
     def _failure(self, job: _Job, error: BaseException) -> Message:
         code = "refused" if isinstance(error, _Unsuited) or to_answer(error)["code"] == "refused" else "failed"
@@ -203,9 +223,12 @@ class Jobs:
         else:
             module._job_stack.push(job)
             leave = module._job_stack.pop
+        _RunningJob.admit = self._admit
         try:
             yield
         finally:
+            with self.channel.asking:
+                _RunningJob.admit = None
             leave()
             self.channel.interruption, job._is_running, job._jobs = usual, False, None
 
