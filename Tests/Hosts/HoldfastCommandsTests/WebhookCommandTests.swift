@@ -84,7 +84,7 @@ struct WebhookCommandTests {
     /// Loopback is refused unless the operator allows it, and nothing is sent by who does not deliver.
     @Test(arguments: [["--deliver-webhooks"], []]) func nothingIsSentUnlessTold(_ options: [String]) async throws {
         try await withDeliveries { cluster, received in
-            let run = try await work(cluster, options)
+            let run = try await work(cluster, options, secret: Self.secrets[0])
             #expect(run.status == .exited(0), "\(run)")
             #expect(received.list.isEmpty)
             // Neither is lost.
@@ -108,8 +108,12 @@ struct WebhookCommandTests {
                     "cannot read '/nowhere"
                 ),
                 (["--deliver-webhooks", "--webhook-secret-file", file], nil, "there is no webhook secret in"),
+                (["--deliver-webhooks"], nil, "there is no webhook secret in HOLDFAST_WEBHOOK_SECRET"),
                 (["--webhook-secret-file", file], nil, "need --deliver-webhooks"),
-                (["--deliver-webhooks", "--handler", "holdfast.webhook=true"], nil, "already has a handler"),
+                (
+                    ["--deliver-webhooks", "--handler", "holdfast.webhook=true"], Self.secrets[0],
+                    "already has a handler"
+                ),
             ] as [([String], String?, String)] {
                 let run = try await work(cluster, options, secret: secret)
                 #expect(run.status == .exited(2) && run.error.contains(complaint), "\(run)")
@@ -134,7 +138,8 @@ struct WebhookCommandTests {
                     "enqueue", "q", "holdfast.echo", "1", "--result-ttl", "0", "--webhook", server.url, "--store",
                     cluster.storeURLs[0],
                 ])
-                let run = try await work(cluster, ["--deliver-webhooks", "--internal-webhooks"])
+                let run = try await work(
+                    cluster, ["--deliver-webhooks", "--internal-webhooks"], secret: Self.secrets[0])
                 #expect(run.output.contains("2 finished, 0 failed"), "\(run)")
             }
         }

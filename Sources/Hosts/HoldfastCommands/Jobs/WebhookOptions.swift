@@ -17,7 +17,7 @@ struct WebhookOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Sign webhooks with the secret in this file (whsec_…). To replace a secret, list the old and the new one, "
-                + "one per line. Default: \(Self.secretVariable). Without a secret, webhooks are not signed.",
+                + "one per line. Default: \(Self.secretVariable).",
             valueName: "file"), completion: .file())
     var webhookSecretFile: String?
 
@@ -51,8 +51,10 @@ struct WebhookOptions: ParsableArguments {
                 throw CommandFailure("\(place): \(error.message)", code: .usage)
             }
         }
-        if secrets.isEmpty, webhookSecretFile != nil {
-            throw CommandFailure("there is no webhook secret in \(source)", code: .usage)
+        if secrets.isEmpty {
+            throw CommandFailure(
+                "there is no webhook secret in \(source), and a receiver cannot trust an unsigned request: make one "
+                    + "with 'echo whsec_$(openssl rand -base64 32)', and give it to the receiver too", code: .usage)
         }
         return secrets
     }

@@ -36,7 +36,7 @@ public struct WebhookDelivery: Sendable {
     ///     ``configuration(allowsInternalAddresses:)``, so that it refuses internal addresses. Otherwise everyone who
     ///     can enqueue jobs can send requests into your network.
     ///   - secrets: Returns the secrets for a URL. Return several while you replace one: each of them signs the
-    ///     request. Without a secret the request is not signed.
+    ///     request. Without a secret the attempt fails, and nothing is sent.
     public init(http: HTTPClient, secrets: @escaping @Sendable (_ url: String) -> [WebhookSecret] = { _ in [] }) {
         self.http = http
         self.secrets = secrets
@@ -75,7 +75,10 @@ public struct WebhookDelivery: Sendable {
         headers.add("webhook-id", id)
         headers.add("webhook-timestamp", String(time))
         let signatures = secrets(hook.url).map { $0.signature(id: id, timestamp: time, body: body) }
-        if !signatures.isEmpty { headers.add("webhook-signature", signatures.joined(separator: " ")) }
+        guard !signatures.isEmpty else {
+            throw JobsError(.invalid, "\(hook.url) was not called, because WebhookDelivery has no secret for it")
+        }
+        headers.add("webhook-signature", signatures.joined(separator: " "))
         if hook.method == .post, headers["Content-Type"] == nil { headers.add("Content-Type", "application/json") }
         var request = HTTPRequest(
             hook.method == .get ? .get : .post, hook.url, headers: headers,

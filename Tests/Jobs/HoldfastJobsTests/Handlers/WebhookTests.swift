@@ -34,9 +34,10 @@ import Testing
         #expect { try WebhookSecret(text) } throws: { ($0 as? JobsError)?.code == .invalid }
     }
 
-    private func registry(_ secrets: [WebhookSecret] = [], internalAddresses: Bool = true) -> (
+    private func registry(_ given: [WebhookSecret]? = nil, internalAddresses: Bool = true) throws -> (
         HandlerRegistry, HTTPClient
     ) {
+        let secrets = try given ?? [WebhookSecret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")]
         let http = HTTPClient(WebhookDelivery.configuration(allowsInternalAddresses: internalAddresses))
         var handlers = HandlerRegistry()
         handlers.register("fine") { (_: NoArguments, _) in 1 }
@@ -57,7 +58,7 @@ import Testing
             requests.withLock { $0.append(request) }
             try await responder.answer(204)
         } _: { server in
-            let (handlers, http) = registry([secret])
+            let (handlers, http) = try registry([secret])
             try await withRedis { redis in
                 let queue = try redis.queue("q")
                 let hooks: [JobOption] = [
@@ -87,6 +88,21 @@ import Testing
         }
     }
 
+    @Test func withoutASecretNothingIsSentOrLost() async throws {
+        try await LocalHTTPServer.run { _, responder in
+            Issue.record("an unsigned request has arrived")
+            try await responder.answer(200)
+        } _: { server in
+            let (handlers, http) = try registry([])
+            try await withRedis { redis in
+                try await redis.queue("q").enqueue("fine", options: [.webhook(Webhook(server.url, on: .finished))])
+                try await redis.burst(handlers) { $0.maintenanceInterval = .seconds(60) }
+                #expect(try await redis.queue("holdfast.webhooks").scheduled().count == 1)
+            }
+            await http.close()
+        }
+    }
+
     @Test func whatIsRefusedIsTriedAgainWithTheSameID() async throws {
         let requests = Mutex<[LocalRequest]>([])
         try await LocalHTTPServer.run { request, responder in
@@ -95,7 +111,7 @@ import Testing
             }
             if count == 1 { try await responder.answer(500) } else { try await responder.answer(200) }
         } _: { server in
-            let (handlers, http) = registry()
+            let (handlers, http) = try registry()
             try await withRedis { redis in
                 let deliveries = try redis.queue("holdfast.webhooks")
                 try await redis.queue("q").enqueue(
@@ -110,7 +126,6 @@ import Testing
                 try await redis.burst(handlers)
                 let ids = requests.withLock { $0.map { $0["webhook-id"] } }
                 #expect(ids == [waiting.id.text, waiting.id.text])
-                #expect(requests.withLock { $0[0]["webhook-signature"] } == nil)
                 #expect(try await deliveries.fetch(waiting.id)?.status == .finished)
             }
             await http.close()
@@ -121,7 +136,7 @@ import Testing
         try await LocalHTTPServer.run { _, responder in
             try await responder.answer(410)
         } _: { server in
-            let (handlers, http) = registry()
+            let (handlers, http) = try registry()
             try await withRedis { redis in
                 try await redis.queue("q").enqueue(
                     "fine", options: [.webhook(Webhook(server.url, on: .finished, timeout: .seconds(60)))])
@@ -136,7 +151,7 @@ import Testing
         try await LocalHTTPServer.run { _, responder in
             try await responder.answer(429, [("retry-after", "120")])
         } _: { server in
-            let (handlers, http) = registry()
+            let (handlers, http) = try registry()
             try await withRedis { redis in
                 let deliveries = try redis.queue("holdfast.webhooks")
                 try await redis.queue("q").enqueue(
@@ -157,7 +172,7 @@ import Testing
             requests.withLock { $0 += 1 }
             try await responder.answer(200)
         } _: { server in
-            let (handlers, http) = registry(internalAddresses: false)
+            let (handlers, http) = try registry(internalAddresses: false)
             try await withRedis { redis in
                 try await redis.queue("q").enqueue(
                     "fine", options: [.webhook(Webhook(server.url, on: .finished, timeout: .seconds(60)))])

@@ -5,10 +5,12 @@ import contextlib
 import dataclasses
 import http.server
 import json
+import os
 import re
 import secrets
 import threading
 import zlib
+from unittest import mock
 
 import pytest
 from archive_support import command
@@ -139,7 +141,8 @@ class Data:
         assert MARK["input"] in listed
         with gateway(self.folder, "x") as send:
             assert MARK["error"] in send("all", "/v1/failures")[1]
-        holdfast("worker", "default", "--burst", "--deliver-webhooks", "--internal-webhooks")
+        with mock.patch.dict(os.environ, HOLDFAST_WEBHOOK_SECRET="whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"):
+            holdfast("worker", "default", "--burst", "--deliver-webhooks", "--internal-webhooks")
         assert [(event["run"], MARK["error"] in event["reason"]) for event in self.events] == [("hooked", True)]
         exported = holdfast("agent", "export")
         assert base64.b64encode(PICTURE + MARK["attachment"].encode()).decode() in exported
