@@ -198,26 +198,23 @@ def test_a_star_elsewhere_is_refused(cluster, rules):
         hf.run_sync("star", lambda run: run.step(int, **rules))
 
 
-@pytest.mark.parametrize("must_read", [False, True])
 @pytest.mark.parametrize("is_overtaken", [False, True])
-def test_an_undo_after_another_write(orders, client, name, must_read, is_overtaken):
+def test_an_undo_after_another_write(orders, client, name, is_overtaken):
     def restore(order, cents):
         orders.cents[order] = 0
 
     def code(run):
-        run.step(orders.put, 0, orders.get(0) + 1, undo=restore, must_read=must_read)
+        run.step(orders.put, 0, orders.get(0) + 1, undo=restore)
         orders.put(0, 2)
         if is_overtaken:
             orders.meanwhile(0, 5)
-        raise ValueError("no")
+        raise hf.Refused("no")
 
-    if must_read and is_overtaken:
+    if is_overtaken:
         with pytest.raises(hf.RunWaiting) as waiting:
             hf.run_sync("undo", code, id=name)
         assert orders.cents[0] == 5
         client.approve(*waiting.value.questions)
-    with pytest.raises(ValueError, match="no"):
+    with pytest.raises(hf.Refused, match="no"):
         hf.run_sync("undo", code, id=name)
-    info = client.info(name)
-    assert orders.cents[0] == 0 and info.overwriting == ["put"] * (is_overtaken and not must_read)
-    assert ("Somebody else had written" in info.reason) == bool(info.overwriting)
+    assert orders.cents[0] == 0

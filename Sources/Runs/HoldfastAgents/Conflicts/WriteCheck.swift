@@ -173,9 +173,6 @@ struct WriteCheck: Sendable {
         let repeated: [String: Sighting] = await rechecker.sightings(of: rule.doubts(states), under: lease.lease)
         switch rule.verdict(states, repeated: repeated) {
         case .passes(let confirmed): observation.confirmed = confirmed
-        // An undo cannot read again.
-        case .refused(let conflict) where ownWrites != nil && !order.tool.rules.names.mustRead:
-            if conflict.cause == .changed { write.overwritten = conflict.names }
         case .refused(let conflict): return .stale(conflict, learnt)
         }
         hasPassed = true

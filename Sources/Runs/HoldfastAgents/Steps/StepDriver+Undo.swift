@@ -57,8 +57,7 @@ extension StepDriver {
         }
         end.reason += "\nUndone: \(finished.map(\.call.tool).joined(separator: ", "))."
         noteUncertainSteps(&end)
-        for (number, step) in finished.enumerated() {
-            noteOverwriting(of: step.place, by: executor.state.calls.steps[first + number][0], &end)
+        for step in finished {
             end.unfinished += try await remainingWork(startedAt: step.place)
         }
         return nil
@@ -70,20 +69,6 @@ extension StepDriver {
             .filter { $0.wanted.isUndoable && !$0.isOfChild }.map(\.wanted.tool)
         if names.isEmpty { return }
         end.reason += " Not undone, although it may have taken effect: \(names.joined(separator: ", "))."
-    }
-
-    /// An undo that restores what its step has read loses the later write. One that only reverses a change does not,
-    /// and nothing shows which of the two it was.
-    private func noteOverwriting(of place: CallPlace, by undo: CallTable.Call, _ end: inout RunEnd) {
-        guard let names = undo.observation?.write?.overwritten, !names.isEmpty else { return }
-        let step: CallTable.Call = executor.state.calls[executor.state.calls[place].reusedPlace ?? place]
-        end.reason +=
-            " Somebody else had written \(names.map(\.excerpt).joined(separator: ", ")) between \(step.wanted.tool) "
-            + "and its undo."
-        guard step.observation?.write?.hasReads == true else { return }
-        end.overwriting.append(step.wanted.tool)
-        end.notUndone.append(step.wanted.tool)
-        end.unfinished.append(UnfinishedWork(.undo, step, reason: "the undo may have overwritten a later change"))
     }
 
     /// An answer could no longer reach its step, because only the last position has open calls.

@@ -20,8 +20,6 @@ public struct CallObservation: Sendable, Hashable {
         package var unread: [String: String] = [:]
         /// Whether the call has rested on a read.
         package var hasReads: Bool = false
-        /// For an undo: the names that somebody else has written since its step.
-        package var overwritten: [String] = []
 
         package var names: [LockName] { (before.keys + needs).compactMap { try? LockName($0) } }
     }

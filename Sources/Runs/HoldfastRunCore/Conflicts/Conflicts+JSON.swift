@@ -94,7 +94,6 @@ extension CallObservation {
         if !write.digests.isEmpty { members["digests"] = JSONValue(texts: write.digests) }
         if !write.unread.isEmpty { members["unread"] = JSONValue(texts: write.unread) }
         if write.hasReads { members["checked"] = true }
-        if !write.overwritten.isEmpty { members["overwritten"] = .texts(write.overwritten) }
         members["at"] = write.time.map { .integer($0.microseconds) }
         return members
     }
@@ -115,7 +114,7 @@ extension CallObservation {
                 needs: json.texts("needs"), after: NameVersion(text: json["after"]?.string ?? ""),
                 time: json["at"]?.integer.map(WallTime.init(microseconds:)), tags: [EntityTag](json["tags"]),
                 digests: json["digests"]?.texts ?? [:], unread: json["unread"]?.texts ?? [:],
-                hasReads: json["checked"] == true, overwritten: json.texts("overwritten"))
+                hasReads: json["checked"] == true)
         }
     }
 }

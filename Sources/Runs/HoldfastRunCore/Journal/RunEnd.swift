@@ -34,7 +34,7 @@ public struct RunEnd: Sendable, Hashable {
     /// The steps that should have been undone, but were not: an undo failed, the step's outcome is unknown, or a
     /// completed child has made it. It also has those of ``overwriting``, which a person must check too.
     public var notUndone: [String] = []
-    /// The steps that rested on a read, and whose undo was made after somebody else had written the same name.
+    /// Only in runs that 0.8.0 or earlier has ended: the steps whose undo may have overwritten a later write.
     public var overwriting: [String] = []
     /// The work that the run still owed when it ended. `Effects.unfinished(of:)` says what is left of it now.
     public var unfinished: [UnfinishedWork] = []

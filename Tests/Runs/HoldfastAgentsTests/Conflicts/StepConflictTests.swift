@@ -51,7 +51,7 @@ import Testing
         }
     }
 
-    @Test func anUndoIsMadeInSpiteOfOtherWritersAndCountsAsAWrite() async throws {
+    @Test func anUndoAfterOtherWritersNeedsAPersonAndCountsAsAWrite() async throws {
         try await Accounts.with { bank in
             let (hasWritten, mayFail) = (Gate(), Gate())
             let workflow = Workflow("hold") { (run, _: String) -> String in
@@ -73,8 +73,11 @@ import Testing
             try await hasWritten.pass()
             let undo: @Sendable () async throws -> Void = {
                 mayFail.open()
-                let status = try await first.value
-                #expect(status == .failed)
+                #expect(try await first.value == .waiting)
+                let question = try #require(try await bank.runs.approvals(of: "w").first)
+                #expect(question.question.note?.contains("This undo would overwrite that") == true)
+                try await bank.runs.decide(question.id, RunDecision(.approve(arguments: nil), by: "ann"))
+                #expect(try await bank.runs.run(workflow, "go", id: "w").status == .failed)
             }
             try await bank.run(try bank.agent([.get(), .set(30)], thinking: [1: undo]))
             #expect(try await bank.conflicts().map(\.writer) == ["w"] && bank["a"] == 51)

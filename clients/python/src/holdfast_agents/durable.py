@@ -306,9 +306,6 @@ def _completed(info: RunInfo, failure: Exception | None) -> RunInfo:
         raise RunWaiting(info.id, info.questions)
     if failure is None or info.status != "failed":
         raise RunFailed(info.id, info.status, info.reason)
-    if info.overwriting:
-        overwritten = "the undo of %s in the run %r may have overwritten the write of another run"
-        logging.getLogger("holdfast_agents").warning(overwritten, ", ".join(info.overwriting), info.id)
     # Programs of earlier releases catch their own exception although a child's step stays.
     if of_children := [work.tool for work in info.unfinished if work.effect is not None]:
         staying = "the run %r has failed, and %s of its children is not undone"
