@@ -121,7 +121,7 @@ def test_a_run_goes_straight_to_a_worker_that_knows_it(client, name):
     async def main():
         async with hf.serving(flows[0]), hf.serving(flows[1]):
             for flow in flows:
-                await asyncio.to_thread(eventually, lambda: store("HGET", "rq:hf:routes:agents", flow.name))  # noqa: B023
+                await asyncio.to_thread(eventually, lambda name=flow.name: store("HGET", "rq:hf:routes:agents", name))
             handles = [await flow.start_async("hi") for flow in flows * 10]
             assert [await handle.result(PATIENCE) for handle in handles] == ["hi"] * 20
             return handles
