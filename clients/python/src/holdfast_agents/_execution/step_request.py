@@ -186,7 +186,7 @@ class StepRequest:
         outer, outer_turns = calls.current.set(call), turns.current.set(None)
         output = emitter.current.set((call, emitter.Emitter(request.connection.send, call=number)))
         failure: BaseException | None = None
-        is_watched = False
+        watched: WatchedArguments | None = None
         try:
             if event.get("look_up"):
                 answer = await step._look_up(call, blocks)
@@ -194,15 +194,14 @@ class StepRequest:
                 run_hooks("before", call)
                 edited = step._edited(asked, arguments) if "arguments" in event else step
                 # The code has other objects than a call whose arguments a person has changed.
-                is_watched = edited is self._step and not step._is_undo
-                if is_watched and self._watched is None:
-                    self._watched = WatchedArguments(step)
+                if edited is self._step and not step._is_undo:
+                    watched = self._watched = self._watched or WatchedArguments(step)
                 with tracing.attempt(call, event.get("trace")):
                     value = await Attempt(edited, request, number).call(findings, blocks)
                 run_hooks("after", call)
                 answer = step._answer(value)
-                if is_watched and self._watched is not None:
-                    answer = self._watched.added_to(answer)
+                if watched is not None:
+                    answer = watched.added_to(answer)
             request.connection.send({"op": "answer", "call": number, **findings.added_to(answer)})
         except BaseException as error:
             failure = error
@@ -224,10 +223,10 @@ class StepRequest:
         if is_own:
             self.cause = failure
         answer = step._failure(failure)
-        if is_watched and self._watched is not None:
+        if watched is not None:
             # The function's own failure says more than that its argument cannot be stored.
             with contextlib.suppress(NotStorable):
-                answer = self._watched.added_to(answer)
+                answer = watched.added_to(answer)
         request.connection.send({"op": "answer", "call": number, **findings.added_to(answer)})
 
     def _fail(self, number: int, code: str, message: str, may_run_on: bool = False) -> None:
