@@ -1,5 +1,4 @@
 import Foundation
-import Glibc
 import HoldfastProcess
 
 /// What `cluster.json` in a cluster's directory says: enough to find, adopt and stop its servers.
@@ -100,33 +99,7 @@ struct ClusterState: Codable, Equatable {
         do { bytes = Array(try encoder.encode(self)) + [UInt8(ascii: "\n")] } catch {
             preconditionFailure("a cluster's state could not be encoded: \(error)")
         }
-        let path = Self.path(in: directory)
-        let temporary = path + ".new"
-        func failed(_ code: Int32) -> ClusterError { .directory(path: directory, reason: ClusterError.text(code)) }
-
-        let file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-        guard file >= 0 else { throw failed(errno) }
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes { write(file, $0.baseAddress, $0.count) }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else {
-                let code = errno
-                close(file)
-                throw failed(code)
-            }
-            rest = rest.dropFirst(count)
-        }
-        let synced = fsync(file) == 0
-        let code = errno
-        close(file)
-        guard synced else { throw failed(code) }
-        guard rename(temporary, path) == 0 else { throw failed(errno) }
-        let folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        if folder >= 0 {
-            fsync(folder)
-            close(folder)
-        }
+        try DurableFile.write(bytes, to: Self.path(in: directory), in: directory)
     }
 }
 

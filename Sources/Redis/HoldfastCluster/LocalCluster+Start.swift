@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastProcess
+import HoldfastRedis
 public import HoldfastRuntime
 
 extension LocalCluster {
@@ -29,6 +30,10 @@ extension LocalCluster {
         let access = LocalAccess(
             password: earlier?.password ?? (configuration.isThrowAway ? nil : runtime.randomHex(bytes: 16)),
             storeFsync: configuration.storeFsync)
+        let key: String = "\(directory)/\(RedisConfiguration.localKeyFile)"
+        if !FileManager.default.fileExists(atPath: key) {
+            try DurableFile.write(Array("\(runtime.randomHex(bytes: 32))\n".utf8), to: key, in: directory)
+        }
         if let earlier, earlier.password != access.password {
             // Servers that run without the password start again with it.
             await terminate(found, of: earlier, grace: configuration.startTimeout, runtime: runtime)

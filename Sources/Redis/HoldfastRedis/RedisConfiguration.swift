@@ -52,6 +52,8 @@ public struct RedisConfiguration: Sendable, Hashable {
     /// For a store: the path of a file with the keys that encrypt the data of its runs, or these keys, separated by
     /// commas. The last key writes, and all of them read. All processes of the store need the keys.
     public var encryptionKeys: String?
+    /// The file in a local cluster's directory whose key encrypts secrets if there are no ``encryptionKeys``.
+    package static let localKeyFile: String = "secrets.key"
     /// For a lock node: the days for which it keeps the version of a name that nobody uses. Nil stands for two.
     public var versionDays: Int?
     /// The operator guarantees that no replica ever takes the server's place. This is for lock nodes that cannot prove

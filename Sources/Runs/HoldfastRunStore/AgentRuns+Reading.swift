@@ -190,7 +190,7 @@ extension AgentRuns {
     package func secrets(of run: String) async throws(RunError) -> [String: String] {
         let store: RunStore = try await store.holding(run)
         guard let record = try await store.record(of: run) else { return [:] }
-        return try store.secrets(of: record)
+        return try await store.secrets(of: record)
     }
 
     package func isCancelled(_ run: String) async throws(RunError) -> Bool {

@@ -172,6 +172,7 @@ public struct AgentRuns: Sendable {
         let digest: String = RunNames.digest(request.identity.text)
         let trace: [UInt8] = request.startTrace(of: id)
         let isOfCall = request.inherited != nil
+        let localKey = try await store.cipher.localKey(for: request.context.secrets)
         let prepared = try await takeover(by: id, request, in: store)
         request = prepared?.request ?? request
         let deadline = request.limits.deadline.map { $0 + (request.delay ?? .zero) }
@@ -190,7 +191,7 @@ public struct AgentRuns: Sendable {
                 case .parent: RedisArgument(request.parent ?? "")
                 case .trace: RedisArgument(trace)
                 case .webhook: RedisArgument(webhook ?? "")
-                case .secrets: sealer.secrets(request.context.secrets)
+                case .secrets: sealer.secrets(request.context.secrets, local: localKey)
                 case .isOfCall: isOfCall ? 1 : 0
                 case .firstEntry: sealer.entry(.created(request), of: id)
                 case .cancellation: sealer.entry(cancellation, of: id)

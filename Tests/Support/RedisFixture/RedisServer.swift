@@ -55,7 +55,13 @@ public final class RedisServer: Sendable {
         sentinel: [String]? = nil, environment: [String: String] = [:], isolation: isolated (any Actor)? = #isolation,
         _ body: (RedisServer) async throws -> Result
     ) async throws -> Result {
-        let place = try directory ?? TemporaryDirectory().path
+        let root = try directory ?? TemporaryDirectory().path
+        let place = directory ?? root + "/store/data"
+        if directory == nil {
+            // The layout of a local cluster, so that runs can have secrets.
+            try FileManager.default.createDirectory(atPath: place, withIntermediateDirectories: true)
+            try Data(String(repeating: "5a", count: 32).utf8).write(to: URL(filePath: root + "/secrets.key"))
+        }
         try sentinel?.joined(separator: "\n").write(toFile: place + "/sentinel.conf", atomically: true, encoding: .utf8)
         let server = RedisServer(
             directory: place, port: try freePort(), tls: tls,
@@ -69,7 +75,7 @@ public final class RedisServer: Sendable {
             outcome = .failure(error)
         }
         await server.kill()
-        try? FileManager.default.removeItem(atPath: place)
+        try? FileManager.default.removeItem(atPath: root)
         return try outcome.get()
     }
 

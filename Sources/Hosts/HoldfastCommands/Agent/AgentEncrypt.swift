@@ -63,7 +63,7 @@ struct AgentEncrypt: AsyncParsableCommand {
     }
 
     private func rewrite(_ runs: AgentRuns) async throws -> (Report, newest: String?) {
-        let cipher: StoreCipher = runs.store.first.cipher
+        let cipher: StoreCipher = try await runs.store.first.cipher.withLocalKey()
         guard try dryRun || cipher.sealer().ring != nil else {
             throw CommandFailure("there are no keys: give --encryption-keys or \(KeySource.variable)", code: .usage)
         }

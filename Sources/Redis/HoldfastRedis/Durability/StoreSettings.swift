@@ -66,7 +66,7 @@ extension StoreDiagnosis.Replica {
 
 extension RedisReply {
     /// The names and values that alternate in an array.
-    var fields: [String: String] {
+    package var fields: [String: String] {
         let parts: [String] = array?.map { $0.text ?? "" } ?? []
         var fields: [String: String] = [:]
         for index in stride(from: 1, to: parts.count, by: 2) { fields[parts[index - 1]] = parts[index] }

@@ -40,7 +40,7 @@ extension AgentRuns.Service {
             guard case .created(var request)? = entries.first?.event else {
                 throw RunError.damaged("the journal does not begin with a request")
             }
-            request.context.secrets = try store.secrets(of: record)
+            request.context.secrets = try await store.secrets(of: record)
             guard let (performer, failure) = try await performer(of: request, in: store, record, entries, owner) else {
                 journals.remove(run)
                 return .interrupted
@@ -67,7 +67,7 @@ extension AgentRuns.Service {
         guard let kept, let execution = kept.take(run) else { return nil }
         // After a failure, the replay reads the record again and reports that.
         guard let record = try? await store.storedRecord(of: run), !record.status.isOver,
-            let secrets = try? store.secrets(of: record), await execution.prepare(for: owner, record, secrets: secrets)
+            let secrets = try? await store.secrets(of: record), await execution.prepare(for: owner, record, secrets: secrets)
         else {
             await execution.release()
             return nil

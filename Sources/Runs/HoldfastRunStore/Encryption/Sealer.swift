@@ -24,8 +24,10 @@ package struct Sealer: Sendable {
         text.isEmpty ? "" : seal(Array(text.utf8), for: context, as: form)
     }
 
-    func secrets(_ secrets: [String: String]) -> RedisArgument {
-        seal(text: secrets.isEmpty ? "" : JSONValue(texts: secrets).text, for: .secrets, as: .text)
+    /// - Parameter local: What ``StoreCipher/localKey(for:)`` has returned for these secrets.
+    func secrets(_ secrets: [String: String], local: KeyRing?) -> RedisArgument {
+        guard !secrets.isEmpty, let ring = ring ?? local else { return "" }
+        return RedisArgument(ring.seal(JSONValue(texts: secrets).bytes, for: .secrets, as: .text))
     }
 
     /// The pairs of a digest and a file for ``RunStore/attachmentLua``.

@@ -12,6 +12,8 @@ package struct StoreCipher: Sendable {
 
     private let store: RunStore
     private let source: KeySource
+    /// The key of the local cluster, if ``withLocalKey()`` has found one.
+    private var local: KeySource = KeySource(nil)
 
     init(_ store: RunStore) {
         self.store = store
@@ -94,7 +96,44 @@ package struct StoreCipher: Sendable {
     /// - Throws: `store` if this process lacks the key; `damaged` if the value was changed.
     package func open(_ value: [UInt8], for context: EncryptionContext, as form: SealedForm) throws(RunError) -> [UInt8]
     {
-        do { return try source.open(value, for: context, as: form) } catch { throw failure(error) }
+        do {
+            let isLocal: Bool = try local.ring().map { $0.newestID == form.keyID(of: value) } ?? false
+            return try (isLocal ? local : source).open(value, for: context, as: form)
+        } catch { throw failure(error) }
+    }
+
+    /// A cipher that also opens the secrets which were stored with the key of a local cluster.
+    package func withLocalKey() async throws(RunError) -> StoreCipher {
+        let reply: RedisReply
+        do { reply = try await store.send(RedisCommand("CONFIG", "GET", "dir")) } catch {
+            // A managed service refuses the command, and is no local cluster.
+            guard error.redis?.serverPrefix != nil else { throw error }
+            return self
+        }
+        guard let data = reply.fields["dir"] else { return self }
+        // Each server of a local cluster keeps its data in MEMBER/data.
+        let file = KeySource("\(data)/../../\(RedisConfiguration.localKeyFile)")
+        var cipher: StoreCipher = self
+        if (try? file.reloadedRing()) != nil { cipher.local = file }
+        return cipher
+    }
+
+    /// The key for these secrets if this process has no keys of its own. Nil if it has some, or nothing needs one.
+    /// - Throws: `store` if the secrets could only be stored in clear.
+    func localKey(for secrets: [String: String]) async throws(RunError) -> KeyRing? {
+        guard !secrets.isEmpty, try sealer().ring == nil else { return nil }
+        let cipher: StoreCipher = try await withLocalKey()
+        if let ring = try? cipher.local.ring() { return ring }
+        throw failure(
+            .badSetting(
+                "secrets are only stored encrypted, and this process has no key: make one with 'openssl rand -hex 32', "
+                    + "and give it to all processes of this store in \(KeySource.variable)"))
+    }
+
+    /// Decrypts the secrets of a run with the keys of this process, or else with that of the local cluster.
+    func open(secrets stored: [UInt8]) async throws(RunError) -> [UInt8] {
+        if let clear = try? open(stored, for: .secrets, as: .text) { return clear }
+        return try await withLocalKey().open(stored, for: .secrets, as: .text)
     }
 
     /// The data of a journal's entry, in clear.

@@ -4,9 +4,9 @@ import HoldfastRedis
 /// Reads the secrets of runs, and gives runs newer ones.
 extension RunStore {
     /// Those of a run's context.
-    package func secrets(of record: RunRecord) throws(RunError) -> [String: String] {
+    package func secrets(of record: RunRecord) async throws(RunError) -> [String: String] {
         guard let stored = record.storedSecrets else { return [:] }
-        let clear: [UInt8] = try cipher.open(Array(stored.utf8), for: .secrets, as: .text)
+        let clear: [UInt8] = try await cipher.open(secrets: Array(stored.utf8))
         return (try? JSONValue(bytes: clear))?.texts ?? [:]
     }
 
@@ -15,7 +15,7 @@ extension RunStore {
         guard !secrets.isEmpty else { return }
         let newest: String = try await latest(of: run)
         guard let record = try await record(of: newest), record.status != .completed else { return }
-        let earlier: [String: String] = try self.secrets(of: record)
+        let earlier: [String: String] = try await self.secrets(of: record)
         guard earlier != secrets else { return }
         var ids: [String] = [newest]
         var next: Int = 0
@@ -25,14 +25,15 @@ extension RunStore {
             next += 1
             for child in (children.array ?? []).compactMap(\.text) {
                 // A child that was started with other secrets keeps them.
-                guard let known = try await storedRecord(of: child), try self.secrets(of: known) == earlier else {
+                guard let known = try await storedRecord(of: child), try await self.secrets(of: known) == earlier else {
                     continue
                 }
                 if child != newest { ids.append(child) }
             }
         }
         let runs: [RedisArgument] = ids.map { RedisArgument($0) }
-        _ = try await write(Self.renewScript) { [$0.secrets(secrets)] + runs }
+        let local: KeyRing? = try await cipher.localKey(for: secrets)
+        _ = try await write(Self.renewScript) { [$0.secrets(secrets, local: local)] + runs }
     }
 
     static let renewScript: RedisScript = RedisScript(

@@ -23,11 +23,11 @@ import Testing
             request.context.secrets = ["token": Self.token]
             #expect(!"\(request)".contains(Self.token))
             try await fixture.runs.start(request, id: "r")
-            #expect(try await fixture.keys(containing: Self.token) == ["rq:hf:run:r"])
+            #expect(try await fixture.keys(containing: Self.token) == [])
             try await fixture.serving({ $0.agent == "child" ? child : parent }) { try await fixture.until(.completed) }
             #expect(seen.all == ["ann \(Self.token)"])
             #expect(try await fixture.runs.info("r:1:0")?.status == .completed)
-            #expect(try await fixture.keys(containing: Self.token) == [])
+            for id in ["r", "r:1:0"] { #expect(try await fixture.runs.secrets(of: id).isEmpty) }
         }
     }
 
@@ -47,7 +47,7 @@ import Testing
             }
             request.context.secrets = ["token": Self.token]
             try await fixture.runs.start(request, id: "r")
-            #expect(try await fixture.keys(containing: Self.token).sorted() == ["rq:hf:run:r", "rq:hf:run:r:1:0"])
+            for id in ["r", "r:1:0"] { #expect(try await fixture.runs.secrets(of: id) == ["token": Self.token]) }
         }
     }
 

@@ -62,7 +62,8 @@ class Store:
 
     def restore(self, snapshot):
         self.stop()
-        self.directory = Path(tempfile.mkdtemp(dir=self.folder))
+        self.directory = Path(tempfile.mkdtemp(dir=self.folder)) / "data"
+        self.directory.mkdir()
         if snapshot:
             shutil.copy(snapshot, self.directory / "appendonly.aof")
         self.start()
@@ -94,6 +95,7 @@ class Store:
 class Pair:
     def __init__(self, postgres, folder):
         self.postgres, self.folder, self.database = postgres, folder, f"archive_{uuid.uuid4().hex}"
+        (folder / "secrets.key").write_text("5a" * 32)  # As in a local cluster.
         self.store, self.copies = Store(folder), []
         self.archive_url = self.new_database(self.database)
 

@@ -117,7 +117,8 @@ def errand(run) -> None:
 
 def test_secrets_expire_in_the_archive_and_a_resumed_run_needs_them_anew(pair, name, monkeypatch):
     def has_secret():
-        return pair.sql("SELECT count(*) FROM holdfast_archive.item WHERE position('old-token' IN head) > 0") != [(0,)]
+        field = b"\xa7secrets".hex()  # The value is encrypted, so this looks for its name in MessagePack.
+        return bool(pair.sql(f"SELECT 1 FROM holdfast_archive.item WHERE position('\\x{field}'::bytea IN head) > 0"))
 
     def ends(*ids):
         with worker(errand, call_shop):

@@ -217,9 +217,9 @@ def encrypt(*options):
 
 def test_clear_data_are_found_and_one_command_encrypts_them(pair, scripted, receiver, keys):
     data = Data(pair, scripted, receiver)
-    assert data.found() == set(PLACES)
+    assert data.found() == set(PLACES) - {"secret"}
     keys()
-    assert encrypt("--dry-run")["clearValues"] == encrypt()["rewrittenValues"] > 0
+    assert 0 < encrypt("--dry-run")["clearValues"] < encrypt()["rewrittenValues"]
     assert data.found(history=False) == set()
     # This client has begun without keys.
     with pytest.raises(hf.Unavailable, match="this process has no keys"):
