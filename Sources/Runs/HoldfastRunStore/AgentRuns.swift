@@ -22,8 +22,12 @@ import Tracing
 public struct AgentRuns: Sendable {
     /// The queue whose workers execute runs.
     public var queue = QueueName.agents
-    /// How long an ended run is kept. If the store has an archive, that one's age replaces the default of 30 days.
-    public var retention = AgentRuns.usualRetention
+    /// How long an ended run is kept. Until you set it, conversations stay, and other runs have 30 days or the age of
+    /// the store's archive.
+    public var retention = AgentRuns.usualRetention {
+        // The store tells a retention that nobody has set by its length.
+        didSet { if retention == Self.usualRetention { retention = .span(.seconds(retention.wholeSeconds + 1)) } }
+    }
     package static let usualRetention: Retention = .span(.seconds(30 * 86_400))
     /// The most ended runs of each status that are kept. The oldest are deleted first. Nil sets no limit beside
     /// ``retention``. On a cluster each partition keeps so many.

@@ -8,7 +8,7 @@ struct AgentDelete: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "delete", abstract: "Delete the records of runs that have ended: by their ids, or by their age.",
         discussion: """
-            Records are deleted automatically 30 days after the end of a run, unless its agent file, --keep-for or an \
+            A run outside a conversation is deleted 30 days after its end, unless its agent file, --keep-for or an \
             archive says otherwise. The id of a deleted run stays in use; see 'holdfast agent forget-ids'. The run's \
             thread forgets it. 'holdfast agent erase' deletes all data of a thread or a customer.
 

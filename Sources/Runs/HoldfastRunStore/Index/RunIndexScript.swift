@@ -78,9 +78,10 @@ package enum RunIndexScript {
                 call('HDEL', index .. ':marks', status)
                 full = true
               end
+              if over[status] and unlistAged(status, \(AgentRuns.usualRetention.wholeSeconds)) then more = 1 end
               if full then more = 1 end
             end
-            return more
+            return call('EXISTS', $runKey.indexGone) == 1 and 1 or more
             """)
 
     /// `sync(id)` makes the index agree with a run's record, and returns the run's status, or false if it is gone.

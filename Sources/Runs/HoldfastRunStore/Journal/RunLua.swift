@@ -250,17 +250,16 @@ package enum RunLua {
               -- The first run of a chain leads to the newest one, and so expires only with that.
               if known.latest then keep, rule = -1, nil end
               -- The archive's age replaces the usual retention, so nothing expires while the archive is away.
-              local isUsual = keep == \(AgentRuns.usualRetention.wholeSeconds) and not rule
-              if isUsual and call('HEXISTS', $runKey.archive, 'id') == 1 then keep = -1 end
+              local isUsual = keep == \(AgentRuns.usualRetention.wholeSeconds)
+              if isUsual and not rule and call('HEXISTS', $runKey.archive, 'id') == 1 then keep = -1 end
+              -- A conversation stays until somebody sets a retention.
+              if isUsual and known.thread ~= '' then keep = -1 end
               if keep >= 0 then
                 call('EXPIRE', run(id), int(keep))
                 call('EXPIRE', journal(id), int(keep))
                 if known.files then call('EXPIRE', files(id), int(keep)) end
                 if known.streams then call('EXPIRE', stream(id), int(keep)) end
-                local old = call('ZRANGEBYSCORE', index, '-inf', int(MS - keep * 1000), 'LIMIT', 0, 100)
-                for _, one in ipairs(old) do
-                  if call('EXISTS', run(one)) == 0 then call('ZREM', index, one) else spare(one, status) end
-                end
+                unlistAged(status, keep, spare)
               end
               local surplus = most >= 0 and math.min(call('ZCARD', index) - most, 10) or 0
               if surplus > 0 then

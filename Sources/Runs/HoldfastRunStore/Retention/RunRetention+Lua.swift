@@ -12,6 +12,8 @@ extension RunRetention {
     ///
     /// - `unlist(id, status)`: takes a run that is gone out of its list, and marks it for the index.
     /// - `unlistExpired(most)`: does so for runs whose age has passed. Returns whether there may be more.
+    /// - `unlistAged(status, seconds, spare)`: does so for runs that were kept for so long. Conversations stay, so it
+    ///   goes on behind the runs that it has seen. `spare` gets each run that is still there. Returns the same.
     ///
     /// | key | content |
     /// |---|---|
@@ -30,6 +32,26 @@ extension RunRetention {
             call('ZREM', $runKey.expiring, member)
           end
           return #due == most
+        end
+        local function unlistAged(status, seconds, spare)
+          local list, marks, name = $runKey.runs(status), $runKey.index .. ':marks', status .. ':' .. int(seconds)
+          -- A run expires a little later than the time in its list says.
+          local cutoff = int((SEC - seconds - 2) * 1000)
+          if #call('ZRANGEBYSCORE', list, '-inf', cutoff, 'LIMIT', 0, 1) == 0 then return false end
+          local from = call('HGET', marks, name) or '-inf'
+          local page = call('ZRANGEBYSCORE', list, from, cutoff, 'WITHSCORES', 'LIMIT', 0, 100)
+          for at = 1, #page, 2 do
+            if call('EXISTS', $runKey.run(page[at])) == 0 then
+              unlist(page[at], status)
+            elseif spare then
+              spare(page[at], status)
+            end
+          end
+          local isFull = #page == 200
+          -- The next page may have more runs of the last millisecond.
+          local bound = isFull and page[2] ~= page[200] and '' or '('
+          if #page > 0 then call('HSET', marks, name, bound .. page[#page]) end
+          return isFull
         end
 
         """

@@ -53,6 +53,39 @@ import Testing
         }
     }
 
+    @Test func aConversationStaysUntilSomebodySetsARetention() async throws {
+        try await RunFixture.with { fixture in
+            try await run("chat", of: "clerk", RunRetention(), thread: "t", fixture)
+            try await run("single", of: "clerk", RunRetention(), fixture)
+            for key in ["run:chat", "journal:chat", "thread:t"] { #expect(try await number("TTL", key, fixture) == -1) }
+            #expect(try await number("TTL", "run:single", fixture) > 29 * 86_400)
+            var runs = fixture.runs
+            runs.retention = .span(.seconds(30 * 86_400))
+            let agent = try Agent.scripted([], .init(say: "hello"))
+            _ = try await runs.run(RunRequest(agent: "clerk", input: "Go.", thread: "limited")) { _ in agent }
+            #expect(try await number("TTL", "thread:limited", fixture) > 29 * 86_400)
+        }
+    }
+
+    @Test(arguments: [true, false])
+    func aRunThatExpiresBehindAConversationLeavesTheLists(isListed: Bool) async throws {
+        try await RunFixture.with { fixture in
+            try await run("chat", of: "clerk", RunRetention(), thread: "t", fixture)
+            try await run("single", of: "clerk", RunRetention(), fixture)
+            try await fixture.runs.updateIndex()
+            // The month passes.
+            _ = try await fixture.client.send(RedisCommand("DEL", "rq:hf:run:single", "rq:hf:journal:single"))
+            _ = try await fixture.client.send(RedisCommand("ZADD", "rq:hf:runs:completed", 1, "chat", 2, "single"))
+            if isListed {
+                try await fixture.runs.updateIndex()
+                #expect(try await number("HLEN", "index", fixture) == 1)
+            } else {
+                try await run("later", of: "clerk", RunRetention(), fixture)
+            }
+            #expect(try await number("ZCARD", "runs:completed", fixture) == (isListed ? 1 : 2))
+        }
+    }
+
     /// A parent that missed the result would start the child again, and repeat its effects.
     @Test func aChildStaysUntilItsParentHasCompleted() async throws {
         try await RunFixture.with { fixture in
