@@ -103,16 +103,22 @@ def test_after_an_own_write_an_unchanged_value_is_no_conflict(orders, other):
     assert hf.run_sync("own", code) == (None if other == 1 else "refused")
 
 
-def test_writes_that_a_read_does_not_protect_warn(orders, name):
+def test_branches_that_write_on_their_parents_read_lose_no_update(orders):
     async def branches(run):
-        async def add(cents):
-            await run.step(orders.put, 0, cents)
+        async def add(cents, more):
+            try:
+                await run.step(orders.put, 0, cents + more)
+            except hf.Conflict:
+                await run.step(orders.put, 0, await run.step(orders.get, 0) + more)
 
         cents = await run.step(orders.get, 0)
-        await asyncio.gather(add(cents + 1), add(cents + 2))
+        await asyncio.gather(add(cents, 1), add(cents, 2))
+        return await run.step(orders.get, 0) - cents
 
-    with pytest.warns(UserWarning, match="Let each branch read for itself"):
-        asyncio.run(hf.run_async("branches", branches))
+    assert asyncio.run(hf.run_async("branches", branches)) == 3
+
+
+def test_a_start_after_a_read_warns(orders, name):
     with pytest.warns(UserWarning, match="is started, so it is no child"):
         started = hf.run_sync("starts", lambda run: run.client.start(name, orders.get(0)))
     hf.default_client().cancel(started)

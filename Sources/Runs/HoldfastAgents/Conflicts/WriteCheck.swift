@@ -70,7 +70,8 @@ struct WriteCheck: Sendable {
     /// - Returns: also what the check has learnt. With it, writes of other names cannot void the approval.
     func early() async throws(RunError) -> (conflict: Conflict?, observation: CallObservation) {
         var (rule, observation): (WriteRule, CallObservation) = try await rule()
-        guard ownWrites == nil, rule.unread == nil, rule.hasReads else { return (rule.unread, observation) }
+        if let conflict = rule.plainConflict(of: author) { return (conflict, observation) }
+        guard ownWrites == nil, rule.hasReads else { return (nil, observation) }
         rule.repeating = .doubtful
         let states: NameStates = await cluster.versions(of: rule.reads.keys.sorted())
         if states.versions.values.contains(where: \.isLost) { return (nil, observation) }
@@ -84,7 +85,7 @@ struct WriteCheck: Sendable {
 
     func run() async throws(RunError) -> Verdict {
         let (rule, observation): (WriteRule, CallObservation) = try await rule()
-        if let conflict = rule.unread { return .stale(conflict, observation) }
+        if let conflict = rule.plainConflict(of: author) { return .stale(conflict, observation) }
         let turn: KeptLease? = await locks.borrowTurn(names.locked, for: holder.place)
         if turn == nil, !names.needsCheck, !rule.hasReads { return .unchecked }
         // After this call's own grant, the nodes could no longer tell that a name had never been locked.

@@ -47,14 +47,8 @@ extension CallTable {
 
     /// Says why the check of a write may not cover what its author has meant it to. Nil if nothing points to that.
     package func doubtAboutCheck(of write: CallObservation.Write, _ index: Int, _ order: CallOrder) -> String? {
-        guard order.undoneStep == nil, !order.tool.rules.names.isCommutative else { return nil }
-        let author: Author = author(of: index)
+        guard order.undoneStep == nil, !order.tool.rules.names.isCommutative, !write.hasReads else { return nil }
         for name in write.before.keys.sorted() {
-            if reads(of: name, before: index, order).contains(where: { $0.writer.map(author.isSibling) == true }) {
-                return "\(order.tool.name) writes \(name.excerpt) on the strength of its parent's read, as another "
-                    + "branch has done, so it may overwrite that branch's write. Let each branch read for itself"
-            }
-            guard !write.hasReads else { continue }
             for key in nearNames.keys(near: name) where !reads(of: key, before: index, order).isEmpty {
                 return "\(order.tool.name) writes \(name.excerpt), but what was read is "
                     + "\(ReadSet.name(ofKey: key).excerpt), so nothing checks that write. Give both the same name"

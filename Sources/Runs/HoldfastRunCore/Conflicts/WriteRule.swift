@@ -39,9 +39,12 @@ package struct WriteRule: Sendable {
     }
 
     /// The conflict that shows without the lock nodes.
-    package var unread: Conflict? {
+    package func plainConflict(of author: Author) -> Conflict? {
         let names: [String] = required.filter { reads[$0]?.isEmpty != false }.map(\.text).sorted()
-        return names.isEmpty ? nil : Conflict(.unread, names: names, readers: [], writer: nil)
+        guard names.isEmpty else { return Conflict(.unread, names: names, readers: [], writer: nil) }
+        // A branch's write brings its parent's read up to date, but the other branches have not seen that write.
+        let unseen = all.filter { $0.read.writer.map(author.isSibling) == true }
+        return unseen.isEmpty ? nil : Conflict(.changed, unseen.map { ($0.name.text, $0.read) })
     }
 
     package var hasReads: Bool { reads.values.contains { !$0.isEmpty } }
