@@ -78,6 +78,20 @@ extension TransactionTests {
         #expect(order?.refundedBy == "clerk")
     }
 
+    @Test func anOptionalPropertyWithoutAColumnIsNoNull() async throws {
+        struct Order: Decodable {
+            let id: Int
+            let refundedBy: String?
+        }
+        try await Site().database.transaction { db in
+            await #expect(throws: DecodingError.self) {
+                try await db.first("SELECT 1 AS id, 2 AS cents", as: Order.self)
+            }
+            let order = try await db.first("SELECT 1 AS id, NULL AS refunded_by", as: Order.self)
+            #expect(order?.id == 1)
+        }
+    }
+
     @Test func aWorkflowGetsTheErrorOfItsWrite() async throws {
         struct Overdrawn: Error, Codable { let amount: Decimal }
         let site = try await Site()

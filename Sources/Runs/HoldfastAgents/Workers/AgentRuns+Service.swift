@@ -67,7 +67,8 @@ extension AgentRuns.Service {
         guard let kept, let execution = kept.take(run) else { return nil }
         // After a failure, the replay reads the record again and reports that.
         guard let record = try? await store.storedRecord(of: run), !record.status.isOver,
-            let secrets = try? await store.secrets(of: record), await execution.prepare(for: owner, record, secrets: secrets)
+            let secrets = try? await store.secrets(of: record),
+            await execution.prepare(for: owner, record, secrets: secrets)
         else {
             await execution.release()
             return nil

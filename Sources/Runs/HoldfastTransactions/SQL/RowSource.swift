@@ -4,10 +4,10 @@ import HoldfastWorkflows
 extension SQLRow {
     /// Decodes the only column, or else the columns as the properties that have their names.
     func decoded<Value: Decodable>(as type: Value.Type) throws -> Value {
-        let row = RowSource(columns: columns, type: type)
-        guard columns.count == 1 else { return try row.restored() }
+        let row = RowSource(columns: columns)
+        guard columns.count == 1 else { return try row.whole() }
         do { return try ColumnSource(columns[0]).restored() } catch let error {
-            do { return try row.restored() } catch DecodingError.typeMismatch(_, let at) where at.codingPath.isEmpty {
+            do { return try row.whole() } catch DecodingError.typeMismatch(_, let at) where at.codingPath.isEmpty {
                 throw error
             }
         }
@@ -15,9 +15,25 @@ extension SQLRow {
 }
 
 /// Finds the column of each property.
-private struct RowSource: ValueSource {
-    let columns: [SQLRow.Column]
-    let type: Any.Type
+private final class RowSource: ValueSource {
+    private let columns: [SQLRow.Column]
+    private var missing: [String] = []
+
+    init(columns: [SQLRow.Column]) { self.columns = columns }
+
+    /// An optional property without a column gets no error from its decoder, and would look like a NULL.
+    func whole<Value: Decodable>() throws -> Value {
+        let value: Value = try restored()
+        guard let name = missing.first else { return value }
+        let names: String = columns.map(\.name).joined(separator: ", ")
+        throw DecodingError.dataCorrupted(
+            DecodingError.Context(
+                codingPath: [],
+                debugDescription:
+                    "the property \(name) of \(Value.self) has no column among \(names): select it, or "
+                    + "write NULL AS \(name)"
+            ))
+    }
 
     var isNull: Bool { false }
     var elements: [any ValueSource]? { nil }
@@ -27,11 +43,7 @@ private struct RowSource: ValueSource {
         if let column = columns.last(where: { $0.name == name }) { return ColumnSource(column) }
         let similar = columns.filter { Self.folded($0.name) == Self.folded(name) }
         if let column = similar.last, similar.allSatisfy({ $0.name == column.name }) { return ColumnSource(column) }
-        // An optional property gets no error from its decoder.
-        OneTimeWarning.log(
-            "the property \(name) of \(type) has no column among \(columns.map(\.name).joined(separator: ", ")), so "
-                + "it gets no value: select it, or write NULL AS \(name)",
-            about: "column for \(type).\(name)")
+        missing.append(name)
         return nil
     }
 
