@@ -21,8 +21,6 @@ class Findings:
     uses_tags: bool = False
     expected: list[dict[str, str]] = field(default_factory=list)
     """The tags of each read on which a write rests."""
-    is_checked: bool = False
-    """Whether the call rests on reads of its declared names."""
     is_again: bool = False
     """Whether the run has its turn, or the engine has repeated those reads because this attempt has asked for that."""
     is_strict: bool = False
@@ -55,7 +53,7 @@ class Findings:
     @classmethod
     def of(cls, event: Mapping[str, Any], effect: str | None, tags: bool | str | None, check: Check) -> Findings:
         expected = event.get("tags", [])
-        findings = cls(effect, bool(tags), expected, "checked" in event, "again" in event, tags == "strict", check)
+        findings = cls(effect, bool(tags), expected, "again" in event, tags == "strict", check)
         findings.may_have_acted = "may_have_acted" in event
         findings.has_no_rival = "no_rival" in event
         findings.origin = event.get("origin")

@@ -1,14 +1,11 @@
 """`postgres.guard` in a step whose transaction the user's code ends."""
 
 import contextlib
-import threading
-from concurrent.futures import ThreadPoolExecutor
 
 import psycopg
 import pytest
 import sqlalchemy as sa
 from sqlalchemy import orm
-from support import PATIENCE
 
 import holdfast_agents as hf
 from holdfast_agents import postgres
@@ -32,38 +29,18 @@ def request(shop):
 
 
 @pytest.mark.parametrize("kind", ["django", "sqlalchemy", "psycopg"])
-def test_a_commit_after_the_step_warns_and_loses_no_update(open_shop, name, kind):
-    shop, has_read, has_committed, conflicts = open_shop(kind), threading.Event(), threading.Event(), []
+@pytest.mark.parametrize("has_names", [False, True])
+def test_a_transaction_that_stays_open_after_its_step_is_aborted(open_shop, name, kind, has_names):
+    shop, names = open_shop(kind), {"writes": name} if has_names else {}
 
-    def deposit(amount, after_read=lambda: None, after_run=lambda: None):
-        def store(cents):
-            if postgres.guard(connection):
-                execute(f"UPDATE orders SET cents = {cents} WHERE id = 1")
+    def store():
+        if postgres.guard(connection):
+            execute("UPDATE orders SET cents = 110 WHERE id = 1")
 
-        def code(run):
-            while True:
-                cents = run.step(shop.cents, effect="pure", reads=name)
-                after_read()
-                try:
-                    return run.step(store, cents + amount, effect="idempotent", writes=name)
-                except hf.Conflict:
-                    conflicts.append(amount)
-
-        with request(shop) as (connection, execute):
-            hf.run_sync("deposit", code)
-            return after_run()
-
-    def begin_second():
-        second = thread.submit(deposit, 5, lambda: (has_read.set(), has_committed.wait(PATIENCE)))
-        has_read.wait(PATIENCE)
-        return second
-
-    with pytest.warns(UserWarning, match="commits only after its step"), ThreadPoolExecutor() as thread:
-        second = deposit(10, after_run=begin_second)
-        has_committed.set()
-        second.result(PATIENCE)
-        deposit(1)  # Without a competitor there is no conflict.
-    assert (shop.cents(), conflicts) == (116, [5])
+    with request(shop) as (connection, execute), pytest.raises(hf.RunWaiting, match="Commit inside the step"):
+        hf.run_sync(name, lambda run: run.step(store, effect="idempotent", **names), id=name)
+    assert shop.cents() == 100
+    hf.default_client().cancel(name)
 
 
 @pytest.mark.parametrize("kind", ["sqlalchemy", "psycopg"])

@@ -20,7 +20,7 @@ from ..errors import Invalid
 from ..leases import SharedLease
 from ._databases import Database, DjangoDatabase
 from ._drivers import KeyReused, NotInstalled, NoTransaction, Query, Statement, aexecute, execute, querying
-from ._guards import follow, guard_statement, refuse_after_late_commit
+from ._guards import follow, guard_statement
 
 __all__ = [
     "Database",
@@ -154,12 +154,9 @@ async def _guard(query: Query, connection: Any, lease: Holder | None, key: str |
     if call is None:
         return _guarded(await query(guard_statement(None, None, key, request)))
     has_own_key, key, names = key is not None, call.key if key is None else key, sorted(call.locks)
-    may_be_stale = call._findings.is_checked and bool(names)
-    last = None if may_be_stale or not names else names.pop()
+    last = names.pop() if names else None
     for name in names:
         await query(guard_statement(name, call.token, None, None))
-    if may_be_stale:
-        await refuse_after_late_commit(query, call, key)
     row = await query(guard_statement(last, None if last is None else call.token, key, request))
     guarded = _guarded(row)
     # After a rollback the key is free again, so a transaction may be retried within a call.

@@ -1,4 +1,4 @@
-"""Follows a transaction that a call has guarded, because the user's code ends it, and perhaps only after the call."""
+"""Follows a transaction that a call has guarded, because the user's code ends it, and may fail to."""
 
 from __future__ import annotations
 
@@ -6,29 +6,24 @@ import asyncio
 import importlib
 import json
 import logging
-from typing import Any
+from typing import Any, NoReturn
 
-from .._collisions import warn
 from .._execution.threads import in_thread
 from ..calls import Call
-from ..errors import Conflict, to_answer
-from ._drivers import Query, Statement, aexecute, execute, is_django, is_of, sqlstate
+from ..errors import Invalid, to_answer
+from ._drivers import Statement, aexecute, execute, is_django, is_of, sqlstate
 
 _log: logging.Logger = logging.getLogger("holdfast_agents")
 
 _IDLE_SECONDS_WITHOUT_LEASE: float = 10.0
 # Wrong data, a broken constraint, and an exception of a trigger. Another attempt would end in the same way.
 _LASTING_ERRORS: tuple[str, ...] = ("22", "23", "P0")
-# A row of the fences with this before its name says that a writer of the name has committed only after its call. The
-# released schema has no other place for that.
-_LATE: str = "'late' || chr(9) || name"
-_NAMES: str = "jsonb_array_elements_text(CAST(CAST(:names AS text) AS jsonb)) name"
-_MARK: str = (
-    f"WITH marked AS (INSERT INTO holdfast.fences SELECT {_LATE}, 1 FROM {_NAMES} "
-    "WHERE txid_current_if_assigned() = CAST(CAST(:transaction AS text) AS bigint) "
-    "ON CONFLICT ON CONSTRAINT fences_pkey DO UPDATE SET token = 1 RETURNING 1) "
-    "SELECT CAST(count(*) AS text) FROM marked"
+# The cast fails, and so aborts the transaction, only if that is still the guarded one.
+_ABORT: str = (
+    "SELECT CAST(CASE WHEN txid_current_if_assigned() = CAST(CAST(:transaction AS text) AS bigint) "
+    "THEN 'open after its step' END AS integer)"
 )
+_ABORTED: str = "22P02"
 
 
 def guard_statement(
@@ -49,26 +44,10 @@ def guard_statement(
     )
 
 
-async def refuse_after_late_commit(query: Query, call: Call, key: str) -> None:
-    """The version of a name changes when a call ends. If its commit came later, a read in between only seems current.
-
-    Call this with the fences in hand, so that the other transaction is over. The engine then repeats the reads, and
-    calls the function again if they are still true.
-    """
-    marks = f"token = 1 AND resource IN (SELECT {_LATE} FROM {_NAMES})"
-    names = json.dumps(call.locks)
-    if call._findings.is_again:
-        clearing = f"WITH cleared AS (UPDATE holdfast.fences SET token = 0 WHERE {marks}) SELECT ''"
-        await query(Statement(clearing, {"names": names}))
-        return
-    asking = (
-        f"SELECT CAST(count(*) AS text) FROM holdfast.fences WHERE {marks} "
-        "AND NOT EXISTS (SELECT FROM holdfast.keys WHERE key = CAST(:key AS text))"
-    )
-    if await query(Statement(asking, {"names": names, "key": key})) != "0":
-        conflict = Conflict("another transaction has committed after its step, and perhaps after this run's read")
-        call._findings.ruling = to_answer(conflict) | {"again": True}
-        raise conflict
+def refuse_call(call: Call, message: str) -> NoReturn:
+    """The step may have done other things before, and another attempt would end in the same way."""
+    call._findings.ruling = {"code": "failed", "cause": "permanent", "message": message}
+    raise Invalid(message)
 
 
 async def follow(connection: Any, call: Call, transaction: int | None) -> None:
@@ -78,6 +57,8 @@ async def follow(connection: Any, call: Call, transaction: int | None) -> None:
         call._findings.endings.append(followed := _Followed(call))
     if transaction is None:
         followed.has_committed = True
+    elif is_django(connection) and any(block._from_testcase for block in connection.atomic_blocks):
+        return  # A test of Django rolls all its writes back on purpose.
     elif is_of(connection, "sqlalchemy.ext.asyncio", "AsyncSession"):
         followed.transactions.append(_OfSQLAlchemy(await connection.connection(), transaction))
     elif is_of(connection, "sqlalchemy.orm", "Session", "scoped_session"):
@@ -99,10 +80,12 @@ class _Followed:
     async def __call__(self, error: BaseException | None, blocks: bool) -> None:
         if error is not None and await self._has_done_nothing(error, blocks):
             self._call._findings.ruling = to_answer(error) | {"code": "refused"}
-        elif self._call.locks and any([await one.mark_if_open(self._call.locks, blocks) for one in self.transactions]):
-            warn(
-                f"the transaction of {self._call.name} commits only after its step, so the run may record a write that "
-                "is then rolled back. Make it a transaction step: see postgres.Database and postgres.DjangoDatabase"
+        elif any([await one.abort_if_open(blocks) for one in self.transactions]) and error is None:
+            refuse_call(
+                self._call,
+                f"the transaction of {self._call.name} was still open after its step, and is aborted, because the run "
+                "would record a write that may yet be rolled back. Commit inside the step, or make it a transaction "
+                "step: see postgres.Database and postgres.DjangoDatabase",
             )
 
     async def _has_done_nothing(self, error: BaseException, blocks: bool) -> bool:
@@ -136,23 +119,21 @@ class _OfPsycopg:
 
         return ask() if blocks else await in_thread(ask)
 
-    async def mark_if_open(self, names: tuple[str, ...], blocks: bool) -> bool:
+    async def abort_if_open(self, blocks: bool) -> bool:
         if is_of(self._connection, "psycopg", "Connection"):
             with self._connection.lock:
-                return self._mark(names)
+                return self._abort()
         if blocks:
-            return self._mark(names)
+            return self._abort()
         async with self._connection.lock:
-            return self._mark(names)
+            return self._abort()
 
-    def _mark(self, names: tuple[str, ...]) -> bool:
+    def _abort(self) -> bool:
         """A pool may have given the connection to somebody else, so this must not begin a transaction."""
         if self._connection.info.transaction_status.name != "INTRANS":
             return False
-        text = _MARK.replace(":names", "$1").replace(":transaction", "$2")
-        values = [json.dumps(names).encode(), str(self._transaction).encode()]
-        result = self._connection.pgconn.exec_params(text.encode(), values)
-        return bool(result.ntuples) and result.get_value(0, 0) != b"0"
+        text: bytes = _ABORT.replace(":transaction", "$1").encode()
+        return not self._connection.pgconn.exec_params(text, [str(self._transaction).encode()]).ntuples
 
 
 class _OfSQLAlchemy:
@@ -174,16 +155,19 @@ class _OfSQLAlchemy:
             return ask() if blocks else await in_thread(ask)
         return asyncio.run(ask_async()) if blocks else await ask_async()
 
-    async def mark_if_open(self, names: tuple[str, ...], blocks: bool) -> bool:
+    async def abort_if_open(self, blocks: bool) -> bool:
         if not self._own.is_active:
             return False
-        mark = Statement(_MARK, {"names": json.dumps(names), "transaction": str(self._transaction)})
+        abort = Statement(_ABORT, {"transaction": str(self._transaction)})
         try:
             if not self._is_async:
-                return bool(execute(self._connection, mark) != "0")
-            marking = aexecute(self._connection, mark)
-            return bool((asyncio.run(marking) if blocks else await marking) != "0")
+                execute(self._connection, abort)
+            elif blocks:
+                asyncio.run(aexecute(self._connection, abort))
+            else:
+                await aexecute(self._connection, abort)
         except Exception as error:
-            if sqlstate(error) != "25P02":  # The transaction has failed, and cannot commit.
+            if sqlstate(error) not in (_ABORTED, "25P02"):  # The latter had failed before, and cannot commit.
                 raise
-            return False
+            return sqlstate(error) == _ABORTED
+        return False

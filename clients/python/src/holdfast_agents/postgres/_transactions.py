@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, NoReturn
+from typing import Any
 
 from .._logs import warn_once
 from ..calls import Call, current_call
-from ..errors import Conflict, Invalid, Unavailable, to_answer
+from ..errors import Conflict, Unavailable, to_answer
 from ._connections import Connections
 from ._drivers import KeyReused
 from ._errors import sqlstates
-from ._guards import guard_statement
+from ._guards import guard_statement, refuse_call
 from ._links import Link
 from ._origins import Origin, Superseded, Undecided
 from ._readers import Outcome, Reader
@@ -32,7 +32,7 @@ class Transactions:
     async def read(self, reader: Reader, arguments: Mapping[str, Any]) -> Any:
         call = current_call()
         if call is not None and call._findings.effect == "pure" and call._skips_rules and reader.is_strict:
-            _refuse(
+            refuse_call(
                 call,
                 f"the read {reader.name} would not count inside the step {call.name}: call it between steps, or give "
                 f"{call.name} tags=True",
@@ -153,15 +153,9 @@ def _check_place(call: Call, writer: Writer, number: int) -> None:
         "start other work from it with start(…, transaction=…)"
     )
     if writer.is_strict and (not findings.is_strict or findings.effect == "pure" or number > 0):
-        _refuse(call, message)
+        refuse_call(call, message)
     if not findings.uses_tags:
         warn_once(message)
-
-
-def _refuse(call: Call, message: str) -> NoReturn:
-    """The step may have done other things before, and another attempt would end in the same way."""
-    call._findings.ruling = {"code": "failed", "cause": "permanent", "message": message}
-    raise Invalid(message)
 
 
 def _ruling(error: Exception) -> dict[str, Any]:
