@@ -112,15 +112,30 @@ def test_a_replay_repeats_what_a_step_has_changed_in_its_arguments(client, name)
     assert continued(name, code) == [900, {}, {"seen": True}, ["new"], [1], {"lamp": 1}, ["late"]]
 
 
-def test_a_step_that_changes_another_object_warns(client, name, caplog):
-    class Counter:
-        count = 0
+class Counter:
+    count = 0
 
+
+SHARED_COUNTER = Counter()
+
+
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_a_replay_stops_where_it_lacks_a_change_of_the_runs_own_object(client, name, is_shared):
     def note(counter):
         counter.count += 1
 
-    execute(name, lambda run: run.step(note, Counter(), name=f"note {name}"))
-    assert [record.args for record in caplog.records] == [("1", f"note {name}")]
+    def code(run):
+        run.step(note, counter := SHARED_COUNTER if is_shared else Counter())
+        run.ask("go on")
+        return counter.count
+
+    until_asked(name, code)
+    if is_shared:
+        assert continued(name, code) == 1
+    else:
+        with pytest.raises(hf.RunFailed, match="note has changed its argument 1"):
+            continued(name, code)
+        client.cancel(name)
 
 
 def test_a_timedelta_works_wherever_seconds_do(client, name):

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import functools
-import logging
 from typing import Any
 
 from .._values.encoding import SCALARS, to_json
+from .._values.losses import announce_loss, is_global, loss
 from .._values.results import record, replay
 from .._values.snapshots import Snapshot, is_record
 from ..steps import Step
 
-# A step must not get much slower for a warning, so a larger object is watched only in part.
+# A step must not get much slower for this check, so a larger object is watched only in part.
 _MOST_VALUES: int = 200
-_log: logging.Logger = logging.getLogger("holdfast_agents")
 
 
 class WatchedArguments:
@@ -30,22 +28,32 @@ class WatchedArguments:
     def added_to(self, answer: dict[str, Any]) -> dict[str, Any]:
         """Add the new values of changed arguments to an attempt's answer. Raises `NotStorable`, as a result does."""
         given, name = _by_place(self._step), self._step.name
-        for place, snapshot in self._objects.items():
-            if next(snapshot.changes(Snapshot.of(snapshot.value, _MOST_VALUES)), None) is not None:
-                _warn(name, place)
+        lost: list[str] = [
+            place
+            for place, before in self._objects.items()
+            if next(before.changes(Snapshot.of(before.value, _MOST_VALUES)), None) and not is_global(before.value)
+        ]
+        for place in lost:
+            announce_loss(name, f"its argument {place}")
         changes = {
             place: record(given[place], object, f"the changed argument {place} of {name}")
             for place, before in self._data.items()
             if _shown(given[place]) != before
         }
-        return answer | {"type": answer.get("type", {}) | {"changed": changes}} if changes else answer
+        notes = {kind: found for kind, found in {"changed": changes, "lost": lost}.items() if found}
+        return answer | {"type": answer.get("type", {}) | notes} if notes else answer
 
 
-def restore_arguments(step: Step, changes: dict[str, Any]) -> None:
+def restore_arguments(step: Step, notes: dict[str, Any]) -> str | None:
+    """Repeat the changes that `WatchedArguments` has noted. Returns the reason if the replay must not go on."""
     given = _by_place(step)
-    for place in changes.keys() & given.keys():
-        data, shape = changes[place]
-        _assign(given[place], replay(data, shape, object))
+    for place in notes.get("lost", ()):
+        if place in given and not is_global(given[place]):
+            return loss(step.name, f"its argument {place}")
+    for place, (data, shape) in notes.get("changed", {}).items():
+        if place in given:
+            _assign(given[place], replay(data, shape, object))
+    return None
 
 
 def _by_place(step: Step) -> dict[str, Any]:
@@ -77,14 +85,3 @@ def _assign(old: Any, new: Any) -> Any:
     else:
         _assign(vars(old), vars(new))
     return old
-
-
-@functools.lru_cache(1000)
-def _warn(step: str, argument: str) -> None:
-    # A filter could turn `warnings.warn` into an exception, in a step that has had its effect.
-    _log.warning(
-        "the argument %s of the step %s has changed while the step ran, and is no plain data. A replay skips the step, "
-        "so that change is gone after a crash or a wait: return the new value from the step",
-        argument,
-        step,
-    )

@@ -450,8 +450,8 @@ class Execution:
                 self.leaves_as_crash(error)
                 raise
         step._verify(reply)
-        if asked.call is None and (changes := (reply.get("type") or {}).get("changed")):
-            restore_arguments(step, changes)
+        if asked.call is None and (notes := reply.get("type")) and (loss := restore_arguments(step, notes)):
+            raise self.diverge(loss)
         return step._restored(self._outcome(step.name, reply, asked.cause), reply)
 
     def _outcome(self, name: str, reply: Message, cause: Exception | None) -> Any:

@@ -50,7 +50,7 @@ class Snapshot:
     def _of(cls, value: Any, outer: tuple[int, ...], left: Iterator[int]) -> Snapshot:
         snapshot: Snapshot = cls(value)
         room: int = next(left)
-        if room <= 0 or _is_scalar(value) or _is_row(value) or len(outer) > _DEEPEST or id(value) in outer:
+        if room <= 0 or is_scalar(value) or _is_row(value) or len(outer) > _DEEPEST or id(value) in outer:
             return snapshot
         parts: dict[Any, Any]
         if isinstance(value, (dict, deque, *COLLECTIONS)):
@@ -76,7 +76,7 @@ class Snapshot:
 
     def objects(self) -> Iterator[Any]:
         """Yields this value and those in it that can be changed."""
-        is_fixed: bool = _is_scalar(self.value) or isinstance(self.value, (tuple, frozenset))
+        is_fixed: bool = is_scalar(self.value) or isinstance(self.value, (tuple, frozenset))
         if not is_fixed and (self.parts or self.has_names or isinstance(self.value, (dict, deque, *COLLECTIONS))):
             yield self.value
         for part in self.parts.values():
@@ -117,13 +117,13 @@ class Snapshot:
         one, two = self.value, other.value
         if one is two and id(one) in ignored:
             return True
-        is_same: bool = one is two or type(one) is type(two) and _is_scalar(one) and one == two
+        is_same: bool = one is two or type(one) is type(two) and is_scalar(one) and one == two
         if not is_same or self.size != other.size or self.parts.keys() != other.parts.keys():
             return False
         return all(part._equals(other.parts[name], ignored) for name, part in self.parts.items())
 
 
-def _is_scalar(value: Any) -> bool:
+def is_scalar(value: Any) -> bool:
     return type(value) in SCALARS or isinstance(value, (bytes, enum.Enum, type, types.ModuleType, *TEXTUAL))
 
 
@@ -158,5 +158,9 @@ def _hidden_fields(value: Any) -> set[str]:
 
 
 def _is_of_library(kind: type) -> bool:
-    file: str = getattr(sys.modules.get(kind.__module__), "__file__", None) or ""
-    return kind.__module__ in sys.builtin_module_names or file.startswith(_LIBRARIES)
+    file: str | None = getattr(sys.modules.get(kind.__module__), "__file__", None)
+    return kind.__module__ in sys.builtin_module_names or is_library_file(file)
+
+
+def is_library_file(file: str | None) -> bool:
+    return (file or "").startswith(_LIBRARIES)

@@ -1,4 +1,4 @@
-"""What a tool changes in its `context` or `deps` comes back after an approval, or is reported as lost."""
+"""What a tool changes in its `context` or `deps` comes back after an approval, or the replay stops."""
 
 import asyncio
 import gc
@@ -14,7 +14,8 @@ from pydantic import BaseModel, SecretStr
 from sqlalchemy.orm import DeclarativeBase, Mapped, MappedAsDataclass, mapped_column
 from support import eventually
 
-from holdfast_agents._adapters.kept_state import STATE, KeptState, _warn_of_loss, _warn_of_sharing
+import holdfast_agents as hf
+from holdfast_agents._adapters.kept_state import STATE, KeptState, _warn_of_sharing
 from holdfast_agents._execution.state import Phase, State
 
 from .chats import Customer
@@ -38,16 +39,15 @@ class Shop(Customer):
 
 
 @in_loop
-async def test_the_state_of_a_tool_comes_back_after_an_approval(kind, scripted, client, name, caplog):  # noqa: F811
+async def test_the_state_of_a_tool_comes_back_after_an_approval(kind, scripted, client, name):  # noqa: F811
     seen = []
 
     def pay(shop):
-        seen.append((shop.name, shop.address.city, list(shop.visits), shop.api_key))
-        shop.name, shop.address.city, shop.api_key = "ann", "Oslo", "second-key"
+        seen.append((shop.name, shop.address.city, list(shop.visits)))
+        shop.name, shop.address.city = "ann", "Oslo"
         shop.visits.append(len(seen))
         return "receipt"
 
-    _warn_of_loss.cache_clear()
     scripted(TWO_PAYMENTS)
     chat = kind(name, {"pay": {"approve": True}})
     chat.pay = pay
@@ -56,14 +56,36 @@ async def test_the_state_of_a_tool_comes_back_after_an_approval(kind, scripted, 
     shops = [Shop(), Shop()]
     for shop in shops:
         await chat.call("run", "Pay.", name, id=name, **{chat.context: shop})
-    assert seen == [("", "", [], "first-key"), ("ann", "Oslo", [1], "first-key")]
+    assert seen == [("", "", []), ("ann", "Oslo", [1])]
     assert [shop.visits for shop in shops] == [[1, 2], [1, 2]]
-    assert "-key" not in str(client.journal(name)) and f"pay has changed {chat.context}.api_key" in caplog.text
+    assert "-key" not in str(client.journal(name))
+
+
+@in_loop
+async def test_no_tool_goes_on_without_a_change_that_was_not_stored(kind, scripted, client, name):  # noqa: F811
+    seen = []
+
+    def pay(shop):
+        seen.append(shop.api_key)
+        shop.api_key = "second-key"
+        return "receipt"
+
+    scripted(TWO_PAYMENTS)
+    chat = kind(name, {"pay": {"approve": True}})
+    chat.pay = pay
+    for _ in range(2):
+        await approved(chat.call("run", "Pay.", name, id=name, **{chat.context: Shop()}))
+    with pytest.raises(hf.RunFailed, match=f"pay has changed {chat.context}.api_key"):
+        await chat.call("run", "Pay.", name, id=name, **{chat.context: Shop()})
+    assert seen == ["first-key"] and "-key" not in str(client.journal(name))
 
 
 class Execution:
     def __init__(self, secret):
         self.event, self.state = {"masks": [(secret, "{secret}")]}, State()
+
+    def diverge(self, reason):
+        return RuntimeError(reason)
 
 
 def new_run(secret="unused", thread=None):
@@ -72,7 +94,6 @@ def new_run(secret="unused", thread=None):
 
 def watch(root, change, secret="unused", run=None):
     """Returns the run of a tool that makes this change, and its record."""
-    _warn_of_loss.cache_clear()
     _warn_of_sharing.cache_clear()
     run = run or new_run(secret)
     with KeptState("deps", root).watched(run, run.id, "key") as members:
@@ -113,9 +134,21 @@ def test_a_replay_makes_the_same_change(make, change, caplog):
         lambda state: state["cart"].notes.clear(),
     ],
 )
-def test_a_change_that_cannot_be_stored_is_reported(change, caplog):
-    assert watch({"cart": Cart()}, change, secret="hunter2")[1] is None
-    assert "gone after a crash" in caplog.text
+def test_a_replay_stops_at_a_change_that_cannot_be_stored(change):
+    run, recorded = watch(first := {"cart": Cart()}, change, secret="hunter2")
+    assert json.loads(recorded)["changes"] == []
+    KeptState("deps", first).restore(run, recorded)
+    with pytest.raises(RuntimeError, match="A replay stops there"):
+        KeptState("deps", {"cart": Cart()}).restore(run, recorded)
+
+
+SERVICE = Cart()
+
+
+def test_a_service_in_a_variable_of_a_module_lets_a_replay_go_on():
+    recorded = watch({"cart": Cart()}, lambda state: state["cart"].notes.clear())
+    KeptState("deps", {"cart": SERVICE}).restore(*recorded)
+    assert SERVICE.notes == {"gone": 1}
 
 
 def test_a_replay_does_not_turn_back_an_object_that_runs_share():
