@@ -77,7 +77,6 @@ def test_a_fixed_pause_is_neither_random_nor_growing(holdfast):  # noqa: F811
     "options",
     [
         {"attempts": 3},
-        {"approve_within": 5},
         {"turn": 5},
         {"effect": "idempotent", "retry": hf.Retry(exhausted="undo")},
     ],
@@ -85,6 +84,12 @@ def test_a_fixed_pause_is_neither_random_nor_growing(holdfast):  # noqa: F811
 def test_an_option_that_is_ignored_warns(client, name, options):
     with pytest.warns(UserWarning, match="the step idle ignores"):
         execute(name, lambda run: run.step(lambda: None, name="idle", **options))
+
+
+def test_a_time_for_an_approval_is_refused_without_the_approval(client, name):
+    with pytest.raises(hf.Invalid, match="add approve=True"):
+        execute(name, lambda run: run.step(pytest.fail, "nobody was asked", approve_within=5))
+    client.cancel(name)
 
 
 @pytest.mark.parametrize("retry", [hf.Retry(pause=1, factor=2), hf.Retry(exhausted="stop")])

@@ -9,11 +9,11 @@ import uuid
 from dataclasses import dataclass, field
 from decimal import Decimal
 from pathlib import Path
-from typing import Any, Generic, NamedTuple, NewType, TypedDict, TypeVar
+from typing import Annotated, Any, Generic, NamedTuple, NewType, TypedDict, TypeVar
 from zoneinfo import ZoneInfo
 
 import pytest
-from pydantic import BaseModel, ConfigDict, Field, SecretStr, computed_field, field_validator
+from pydantic import BaseModel, ConfigDict, Field, PlainSerializer, SecretStr, computed_field, field_validator
 from support import continued, until_asked
 
 import holdfast_agents as hf
@@ -304,13 +304,17 @@ def test_a_workflow_whose_result_would_change_stops_and_undoes_nothing(client, n
     assert effects == ["refunded"]
 
 
-def test_a_date_of_swift_is_not_misread_in_silence(caplog):
+def test_a_date_of_swift_is_not_misread_in_silence():
     class Invoice(BaseModel):
         due_dates: list[datetime.datetime] = Field(alias="dueDates")
 
     with pytest.raises(Mismatch):
         from_json(datetime.datetime, 820_454_400, "the time")
     from_json(Invoice, {"dueDates": ["2027-01-01T00:00:00Z"]}, "the invoice")
-    assert not caplog.text
-    from_json(Invoice, {"dueDates": [820_454_400]}, "the invoice")
-    assert "Date of Swift" in caplog.text
+    with pytest.raises(Mismatch, match="ISO 8601"):
+        from_json(Invoice, {"dueDates": [820_454_400]}, "the invoice")
+
+    class Stamp(BaseModel):
+        at: Annotated[datetime.datetime, PlainSerializer(datetime.datetime.timestamp, when_used="json")]
+
+    assert from_json(Stamp, {"at": 820_454_400}, "the stamp").at.year == 1996

@@ -112,8 +112,6 @@ class CallRules:
         exhausted: str = self.retry.exhausted if self.retry else "ask"
         if (self.attempts or 1) > 1 and self.effect in (None, "unprotected", "unprotected-fail") and not self.look_up:
             return "attempts, because its effect allows only one: declare it 'idempotent' or 'pure' if it is that"
-        if self.approve_within is not None and not self.has_approval:
-            return "approve_within, because it has no approve"
         if self.turn is not None and not self.shares_state:
             return "turn, because it has no writes"
         if exhausted == "undo" and (not has_undo or self.effect == "pure"):

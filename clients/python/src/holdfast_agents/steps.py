@@ -220,6 +220,8 @@ class Step(Generic[T]):
         arguments = to_json(options.get("arguments", named), f"the arguments of {name}", lenient=True)
         if has_rules and "arguments" not in options:
             self._rules.check_arguments(name, arguments)
+        if self._rules.approve_within is not None and not self._rules.has_approval:
+            raise Invalid(f"the step {name} has approve_within, but would ask nobody: add approve=True")
         if self._rules is not NO_RULES and (ignored := self._rules.ignored("undo" in options)):
             warn(f"the step {name} ignores {ignored}")
         rules = self._rules.fields(self._values or (lambda: options.get("arguments", named)))

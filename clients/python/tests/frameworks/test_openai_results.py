@@ -263,6 +263,6 @@ def test_the_sdks_own_runner_skips_no_approval_in_silence(scripted, pay, payment
         asyncio.run(Runner.run(Agent("a", tools=[function_tool(hf.tool(approve=True)(pay))]), "Pay."))
     assert payments == []
     _runner = DurableRunner({"pay": {"approve": True}})
-    with pytest.warns(UserWarning, match="skips the approval"):
+    with pytest.raises(UserError, match="skips the approval"):
         asyncio.run(Runner.run(Agent("a", tools=[function_tool(pay)]), "Pay."))
-    assert payments == [1]
+    assert payments == []

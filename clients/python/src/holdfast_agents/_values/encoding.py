@@ -20,7 +20,6 @@ from pathlib import PurePath
 from typing import Annotated, Any, Literal, TypeVar, Union
 from uuid import UUID
 
-from .._logs import warn_once
 from ..errors import NotStorable
 
 T = TypeVar("T")
@@ -318,11 +317,11 @@ def _validated(hint: Any, value: Any, what: str) -> Any:
         built = adapter.validate_json(json.dumps(value), **options)
     except ValueError as error:
         raise Mismatch(f"{what}: {error}") from None
-    if _has_time_from_number(built, value):
-        warn_once(
-            f"{what} has a number that Pydantic reads as seconds since 1970. If it is a Date of Swift, which counts "
-            "from 2001, send it as a text in ISO 8601"
-        )
+    # A model that writes its times as numbers means Unix time.
+    if _has_time_from_number(built, value) and not _has_time_from_number(
+        built, adapter.dump_python(built, mode="json", by_alias=True)
+    ):
+        raise Mismatch(f"{what} has a number for a time, which Swift counts from 2001: send it as a text in ISO 8601")
     return built
 
 

@@ -8,7 +8,6 @@ from weakref import WeakKeyDictionary
 from agents import Agent, FunctionTool, UserError
 
 from .._adapters.tables import needs_run
-from .._collisions import warn
 from .._rules import NO_RULES, CallRules
 from ..tools import rules_of
 from ._table import reachable
@@ -18,11 +17,8 @@ tables: WeakKeyDictionary[object, dict[str, CallRules]] = WeakKeyDictionary()
 
 
 def check_plain_call(root: Agent[Any]) -> None:
-    """A function's own rules are refused. A runner's table may be meant for another agent, so it only warns."""
     for tool in (tool for agent in reachable(root) for tool in agent.tools if isinstance(tool, FunctionTool)):
         name: str = tool.qualified_name
-        message: str = f"the SDK's own Runner skips the approval, lock or writes of {name!r}: use a DurableRunner"
-        if needs_run(rules_of(getattr(tool, "__wrapped__", None))):
-            raise UserError(message)
-        if any(needs_run(table.get(name, NO_RULES)) for table in list(tables.values())):
-            warn(message)
+        declared = [table.get(name, NO_RULES) for table in list(tables.values())]
+        if any(map(needs_run, [rules_of(getattr(tool, "__wrapped__", None)), *declared])):
+            raise UserError(f"the SDK's own Runner skips the approval, lock or writes of {name!r}: use a DurableRunner")
