@@ -19,13 +19,13 @@ public struct NewJob: Sendable {
 
     /// A typed job. The options of its type apply first, then `options`.
     /// - Throws: ``JobsError`` with `invalid`, `unreadable` or `tooLarge`.
-    public init<Work: Job>(_ job: Work, _ options: JobOption...) throws(JobsError) {
+    public init<Work: JobCall>(_ job: Work, _ options: JobOption...) throws(JobsError) {
         try self.init(job, options: options)
     }
 
-    init<Work: Job>(_ job: Work, options: [JobOption]) throws(JobsError) {
+    init<Work: JobCall>(_ job: Work, options: [JobOption]) throws(JobsError) {
         payload = try JobPayload(function: Work.name, properties: job)
-        self.options = Work.options.adding(options)
+        self.options = try Work.declaredOptions().adding(options)
     }
 
     /// The maximum size of ``JobOptions/meta`` in JSON: 1 MiB.

@@ -13,7 +13,7 @@ extension Queue {
     ///   Also `invalid`, `unreadable`, `tooLarge` or `redis`. If the error says `outcomeUnknown`, you can safely
     ///   enqueue the job again with the same id: that either succeeds or finds the first one live.
     @discardableResult
-    public func enqueue(_ job: some Job, _ options: JobOption...) async throws(JobsError) -> JobID {
+    public func enqueue(_ job: some JobCall, _ options: JobOption...) async throws(JobsError) -> JobID {
         try await enqueue([NewJob(job, options: options)])[0]
     }
 

@@ -51,6 +51,20 @@ public struct HandlerRegistry: Sendable {
         }
     }
 
+    /// Registers a closure for a type of job. It can capture what the work needs.
+    public mutating func register<Call: JobCall, Output: Encodable & SendableMetatype>(
+        _ type: Call.Type, _ body: @escaping @Sendable (Call, JobContext) async throws -> Output
+    ) {
+        register(Call.name, body)
+    }
+
+    /// Registers a closure that returns nothing for a type of job.
+    public mutating func register<Call: JobCall>(
+        _ type: Call.Type, _ body: @escaping @Sendable (Call, JobContext) async throws -> Void
+    ) {
+        register(Call.name, body)
+    }
+
     // The type of the thrown error takes precedence over the verdict.
     private static func judged(_ error: any Error, _ verdict: FailureVerdict) -> any Error {
         if error is PermanentFailure || error is RetryLater { return error }

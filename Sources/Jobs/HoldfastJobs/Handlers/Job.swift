@@ -13,15 +13,9 @@
 /// The properties that are not nil become keyword arguments, so a Python function with this name and these parameters
 /// can run the job. A Python caller can also pass the arguments by position, in the order of the properties, and leave
 /// out optional ones; see ``HandlerRegistry``.
-public protocol Job: Codable, Sendable {
+public protocol Job: JobCall {
     /// The type of the result: `Encodable`, or `Void`.
     associatedtype Output
-
-    /// The function's name in RQ, such as `images.resize`.
-    static var name: String { get }
-
-    /// The default options for enqueueing this type. The default implementation returns RQ's defaults.
-    static var options: JobOptions { get }
 
     /// Does the work. It can run more than once for one job; see ``JobContext``. If it throws an error, this execution
     /// fails, and the job's ``RetryPolicy`` decides whether it is tried again. A ``PermanentFailure`` is never tried
@@ -33,7 +27,5 @@ public protocol Job: Codable, Sendable {
 }
 
 extension Job {
-    public static var options: JobOptions { JobOptions() }
-
     public static func verdict(on error: any Error) -> FailureVerdict { .retryAsConfigured }
 }

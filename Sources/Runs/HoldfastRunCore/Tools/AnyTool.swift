@@ -83,15 +83,25 @@ public struct AnyTool: Tool {
             self = same
             return
         }
+        var declared: Declarations = Declarations()
+        var rules: ToolRules = ToolRules(effect: tool.effect)
+        rules.approval = declared.value(tool.approval, "approval") ?? rules.approval
+        rules.keyLifetime = declared.value(tool.keyLifetime, "keyLifetime") ?? rules.keyLifetime
+        rules.onRepeat = declared.value(tool.onRepeat, "onRepeat") ?? rules.onRepeat
+        rules.names = declared.value(tool.sharedNames, "sharedNames") ?? rules.names
+        rules.retry = declared.value(tool.retry, "retry")
+        rules.lookUp = declared.value(tool.lookUp, "lookUp")
+        rules.undo = declared.value(tool.undo, "undo")
         self = AnyTool(
-            name: tool.name, description: tool.description, parameters: tool.parameters, effect: tool.effect,
-            timeLimit: tool.timeLimit
+            name: tool.name, description: tool.description,
+            parameters: declared.value(tool.parameters, "parameters") ?? Self.derivedParameters(of: tool),
+            effect: tool.effect, timeLimit: declared.value(tool.timeLimit, "timeLimit") ?? .seconds(60)
         ) { json, context in
             try await tool.call(try Self.decode(json, for: tool), context: context)
         }
-        (approval, keyLifetime, onRepeat) = (tool.approval, tool.keyLifetime, tool.onRepeat)
-        (sharedNames, retry, lookUp, undo) = (tool.sharedNames, tool.retry, tool.lookUp, tool.undo)
+        rules.wrongDeclaration = declared.mistake
         rules.countsRows = tool is any RowCountingTool
+        self.rules = rules
     }
 
     /// Whether a call may run at the same time as its neighbours. Jobs and other runs are started to work side by side.
@@ -124,6 +134,7 @@ public struct AnyTool: Tool {
     }
 
     public func call(_ arguments: JSONValue, context: ToolContext) async throws -> JSONValue {
+        if let mistake = rules.wrongDeclaration { throw ToolError.notMade("\(name) is refused: \(mistake)") }
         if effect != .pure { try context.bounds?.check(inner: name) }
         if rules.names.isEmpty { return try await body(arguments, context) }
         if let locking = context.locking ?? locking {
@@ -132,6 +143,8 @@ public struct AnyTool: Tool {
         guard try CallNames(rules, arguments, context.values).locked.isEmpty else { throw Self.missingRun }
         return try await body(arguments, context)
     }
+
+    private static func derivedParameters<T: Tool>(of tool: T) -> JSONSchema { JSONSchema(of: T.Arguments.self) }
 
     private static func decode<T: Tool>(_ json: JSONValue, for tool: T) throws(ToolError) -> T.Arguments {
         do {

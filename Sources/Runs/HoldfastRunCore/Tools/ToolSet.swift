@@ -10,7 +10,7 @@ public struct ToolSet: Sendable {
             case .duplicateName(let name): "two tools are named \(name); names must be unique"
             case .badName(let name):
                 "tool name \(String(reflecting: name)) refused: use 1 to 64 of a-z, A-Z, 0-9, _ and -"
-            case .badParameters(let tool, let reason): "the parameters of tool \(tool) are wrong: \(reason)"
+            case .badParameters(let tool, let reason): "the tool \(tool) is refused: \(reason)"
             }
         }
     }
@@ -33,7 +33,7 @@ public struct ToolSet: Sendable {
             guard Self.isName(tool.name) else { throw .badName(tool.name) }
             guard byName[tool.name] == nil else { throw .duplicateName(tool.name) }
             guard case .object = tool.parameters.shape else {
-                throw .badParameters(tool: tool.name, "they must be an object")
+                throw .badParameters(tool: tool.name, "its parameters must be an object")
             }
             if let mistake = tool.parameters.mistakes.first { throw .badParameters(tool: tool.name, mistake) }
             if let mistake = tool.rules.mistake { throw .badParameters(tool: tool.name, mistake) }

@@ -52,6 +52,17 @@ public struct StartOptions: Sendable {
     }
 }
 
+/// Printing the options must not show their secrets.
+extension StartOptions: CustomReflectable {
+    public var customMirror: Mirror {
+        let children: KeyValuePairs<String, Any> = [
+            "id": id as Any, "thread": thread as Any, "policy": policy, "delay": delay as Any, "labels": labels,
+            "context": context, "secrets": secrets.keys.sorted(), "budget": budget, "limits": limits, "by": by,
+        ]
+        return Mirror(self, children: children, displayStyle: .struct)
+    }
+}
+
 extension Workflow {
     /// Starts a run, which a worker executes.
     /// - Throws: `HoldfastAgents.RunError`, and what the encoder of `input` throws.

@@ -18,6 +18,8 @@ public struct ToolRules: Sendable {
     package var remoteUndo: String?
     /// Whether that undo is compared with no read.
     package var isRemoteUndoCommutative: Bool = false
+    /// Why the tool's own declaration cannot be followed.
+    var wrongDeclaration: String?
     package var origin = EffectOrigin()
     /// Whether the call is a transaction that follows its ``ToolContext/rowCheck``.
     package var countsRows: Bool = false
@@ -35,6 +37,7 @@ public struct ToolRules: Sendable {
 
     /// Why these rules cannot be followed; nil if they can.
     package var mistake: String? {
+        if let wrongDeclaration { return wrongDeclaration }
         if effect == .pure, !names.writes.isEmpty { return "a pure call writes nothing; change 'effect' or 'writes'" }
         if names.recheck != nil, effect != .pure || names.reads.isEmpty {
             return "'recheck' repeats a read, so it belongs to a pure call with 'reads'"
