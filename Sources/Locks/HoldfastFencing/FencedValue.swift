@@ -1,6 +1,7 @@
 import FoundationEssentials
 public import HoldfastLocks
 public import HoldfastRedis
+import HoldfastRuntime
 
 /// A typed value in Redis that one call reads, changes and writes: under its lock, behind its fence, and once for each
 /// idempotency key.
@@ -47,7 +48,7 @@ public struct FencedValue<Value: Codable & Sendable>: Sendable {
     ///     `context.idempotencyKey(step:)`. Two updates of one value need two keys.
     ///   - wait: How long to wait for the lock.
     /// - Returns: What `change` has returned. It is stored with the key, so keep it small.
-    /// - Throws: `LockError`, ``ResourceError``, or what `change` throws. Repeating the call is always safe.
+    /// - Throws: `LockError`, ``ResourceError``, or what `change` throws. It is always safe to try again.
     @discardableResult
     public func update<Result: Codable & Sendable>(
         key: String, ttl: Duration = .seconds(10), wait: LockWait = .upTo(.seconds(60)),
@@ -57,7 +58,13 @@ public struct FencedValue<Value: Codable & Sendable>: Sendable {
         var attempt: Int = 1
         while true {
             do {
-                return try await locks.withLock(lock, ttl: ttl, wait: wait) { try await write(once, $0.token, change) }
+                let result: Result = try await locks.withLock(lock, ttl: ttl, wait: wait) {
+                    try await write(once, $0.token, change)
+                }
+                guard AttemptKeys.current?.isSecondUse(of: key, on: lock.text) == true else { return result }
+                throw ResourceError.invalid(
+                    "this attempt has updated \(lock.text) with the same key before, so this update was not made: give "
+                        + #"each its own, such as key + "/fee""#)
             } catch {
                 guard isLoss(error), attempt < Self.mostAttempts, !Task.isCancelled else { throw error }
                 attempt += 1

@@ -1,5 +1,8 @@
 """Steps that fail without a person."""
 
+import asyncio
+import contextlib
+
 import pytest
 from support import execute, until_asked
 
@@ -96,3 +99,20 @@ def test_a_time_for_an_approval_is_refused_without_the_approval(client, name):
 def test_a_retry_without_sense_is_refused(client, name, retry):
     with pytest.raises(hf.Invalid, match=r"pause|exhausted"):
         execute(name, lambda run: run.step(lambda: None, effect="idempotent", retry=retry))
+
+
+def test_a_step_that_swallows_its_cancellation_has_not_finished(client, name):
+    async def add():
+        if hf.call().attempt > 1:
+            return 1000
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.Event().wait()
+        return 300
+
+    async def code(run):
+        return await run.step(add, effect="unprotected", timeout=0.5)
+
+    with pytest.raises(hf.RunWaiting):
+        asyncio.run(hf.run_async(name, code, id=name))
+    client.approve(*client.questions(name))
+    assert asyncio.run(hf.run_async(name, code, id=name)) == 1000

@@ -1,5 +1,6 @@
 import Foundation
 public import HoldfastLocks
+import HoldfastRuntime
 
 /// The functions that a worker can run, by their names in RQ.
 ///
@@ -82,7 +83,11 @@ public struct HandlerRegistry: Sendable {
         precondition(bodies[function] == nil, "the function \(function) has a handler already")
         bodies[function] = { payload, context in
             let arguments: Arguments = try Self.bind(payload, function)
-            return try Self.encode(try await body(arguments, context), function)
+            let keys: AttemptKeys = AttemptKeys(stem: context.idempotencyKey(step: ""))
+            let output: Output = try await AttemptKeys.$current.withValue(keys) { try await body(arguments, context) }
+            // A handler that leaves its loop at a cancellation returns with a part of its work.
+            try Task.checkCancellation()
+            return try Self.encode(output, function)
         }
     }
 

@@ -48,10 +48,15 @@ struct ToolRunner: Sendable {
         let limit = min(runtime.now.advanced(by: tool.timeLimit), deadline)
         let raced = await runtime.race(until: limit) { () async -> Result<JSONValue, any Error> in
             do {
-                return .success(
-                    try await AgentSpans.system.execute(planned.call, context) {
+                let value: JSONValue = try await AgentSpans.system.execute(planned.call, context) {
+                    try await AttemptKeys.$current.withValue(AttemptKeys(stem: context.idempotencyKey)) {
                         try await tool.call(planned.arguments, context: context)
-                    })
+                    }
+                }
+                // Code that leaves its loop at a cancellation returns with a part of its work. A client in another
+                // language decides that itself.
+                if !tool.rules.mayOutliveAttempt { try Task.checkCancellation() }
+                return .success(value)
             } catch {
                 return .failure(error)
             }

@@ -73,7 +73,7 @@ class CancelScope:
         self._task: Any = asyncio.current_task()
         self._earlier: int = getattr(self._task, "cancelling", int)()  # Python 3.10 does not count them.
         self._is_open = True
-        self._has_fired = False
+        self.has_fired = False
 
     def cancel(self) -> None:
         with contextlib.suppress(RuntimeError):  # The loop is closed.
@@ -82,12 +82,12 @@ class CancelScope:
     def close(self, error: BaseException | None) -> bool:
         """End the scope. Returns whether `error` is its own cancellation, and nobody else's."""
         self._is_open = False
-        if not self._has_fired:
+        if not self.has_fired:
             return False
         others = self._task.uncancel() - self._earlier if hasattr(self._task, "uncancel") else 0
         return isinstance(error, asyncio.CancelledError) and others <= 0
 
     def _fire(self) -> None:
-        if self._is_open and not self._has_fired:
-            self._has_fired = True
+        if self._is_open and not self.has_fired:
+            self.has_fired = True
             self._task.cancel()

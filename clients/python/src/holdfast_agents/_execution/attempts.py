@@ -9,7 +9,7 @@ from collections.abc import Callable
 from concurrent.futures import CancelledError, Future
 from typing import Any
 
-from .._blocking import finish
+from .._blocking import CancelScope, finish
 from .._bridge.connection import Request, result
 from .._findings import Findings
 from .._holds import admit_step
@@ -24,8 +24,9 @@ _log: logging.Logger = logging.getLogger("holdfast_agents")
 class Attempt:
     """Keeps the step's locks until its function has ended, and passes on a result that comes too late."""
 
-    def __init__(self, step: Step, request: Request, number: int) -> None:
+    def __init__(self, step: Step, request: Request, number: int, scope: CancelScope | None) -> None:
         self._step, self._request, self._number = step, request, number
+        self._scope: CancelScope | None = scope
         self._kept = request.connection.attempts
         self._thread: Future[Any] | None = None
 
@@ -46,6 +47,9 @@ class Attempt:
             finally:
                 blocking.pop(self._number, None)
             await findings.end(None, blocks)
+            # A function that swallows its cancellation may return with a part of its work.
+            if self._scope is not None and self._scope.has_fired:
+                raise asyncio.CancelledError
         except BaseException:
             if self._thread is None:
                 self._kept.end(self._number)

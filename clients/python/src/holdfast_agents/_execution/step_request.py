@@ -197,7 +197,7 @@ class StepRequest:
                 if edited is self._step and not step._is_undo:
                     watched = self._watched = self._watched or WatchedArguments(step)
                 with tracing.attempt(call, event.get("trace")):
-                    value = await Attempt(edited, request, number).call(findings, blocks)
+                    value = await Attempt(edited, request, number, scope).call(findings, blocks)
                 run_hooks("after", call)
                 answer = step._answer(value)
                 if watched is not None:
