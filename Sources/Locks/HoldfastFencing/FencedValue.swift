@@ -51,7 +51,7 @@ public struct FencedValue<Value: Codable & Sendable>: Sendable {
     /// - Throws: `LockError`, ``ResourceError``, or what `change` throws. It is always safe to try again.
     @discardableResult
     public func update<Result: Codable & Sendable>(
-        key: String, ttl: Duration = .seconds(10), wait: LockWait = .upTo(.seconds(60)),
+        key: String, ttl: Duration = .seconds(10), wait: LockWait = .standard,
         _ change: @escaping @Sendable (inout Value) async throws -> Result
     ) async throws -> Result {
         let once = try IdempotencyKey(key.utf8.count > 256 ? PortableSHA256.hex(of: key) : key)
@@ -74,7 +74,7 @@ public struct FencedValue<Value: Codable & Sendable>: Sendable {
 
     /// Like the other `update`, for a change without a result.
     public func update(
-        key: String, ttl: Duration = .seconds(10), wait: LockWait = .upTo(.seconds(60)),
+        key: String, ttl: Duration = .seconds(10), wait: LockWait = .standard,
         _ change: @escaping @Sendable (inout Value) async throws -> Void
     ) async throws {
         let _: Bool? = try await update(key: key, ttl: ttl, wait: wait) { value -> Bool? in

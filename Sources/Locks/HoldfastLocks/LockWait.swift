@@ -7,6 +7,11 @@ public enum LockWait: Sendable, Hashable {
     case upTo(Duration)
     case forever
 
+    /// A minute. In the code of a workflow it has no limit, so that a busy lock never stops a run.
+    public static let standard: LockWait = .upTo(.seconds(60))
+
+    package var inWorkflow: LockWait { self == .standard ? .forever : self }
+
     /// The time that is left; nil if there is no limit.
     func remaining(since began: Instant, now: Instant) -> Duration? {
         switch self {

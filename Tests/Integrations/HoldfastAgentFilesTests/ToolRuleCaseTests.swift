@@ -76,7 +76,7 @@ import Testing
     private static func held(of names: [String], on locks: LockCluster) async throws -> [String] {
         var held: [String] = []
         for name in Set(names).sorted() {
-            do { try await locks.withLock(name) { _ in } } catch LockError.held { held.append(name) }
+            do { try await locks.withLock(name, wait: .none) { _ in } } catch LockError.held { held.append(name) }
         }
         return held
     }

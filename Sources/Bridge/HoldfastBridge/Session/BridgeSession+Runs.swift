@@ -271,9 +271,10 @@ extension BridgeSession {
         case "settle": verdict = .settle(result: fields["result"] ?? .null)
         default: throw BridgeError(.invalid, "verdict must be approve, deny or settle")
         }
-        try await servers.runs().decide(
+        let name: String? = try fields.optionalText("by")
+        _ = try await servers.runs().answer(
             try fields.text("question"), asked: try fields.optionalInteger("asked").map(WallTime.init(microseconds:)),
-            RunDecision(verdict, by: try fields.optionalText("by") ?? person))
+            RunDecision(verdict, by: name ?? person), isNamed: name?.isEmpty == false)
         return .null
     }
 }

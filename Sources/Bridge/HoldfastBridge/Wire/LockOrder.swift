@@ -22,7 +22,8 @@ struct LockOrder: Sendable {
         names = try Set(fields.texts("names")).sorted().map { try LockName($0) }
         kind = try Self.kind(fields)
         ttl = try fields.span("ttl") ?? .seconds(10)
-        wait = try fields.span("wait").map { $0 == .zero ? LockWait.none : .upTo($0) } ?? .forever
+        let given: LockWait = try fields.span("wait").map { $0 == .zero ? LockWait.none : .upTo($0) } ?? .forever
+        wait = fields.flag("in_workflow") ? given.inWorkflow : given
         holdAtMost = try fields.span("hold_at_most")
         guard !names.isEmpty else { throw BridgeError(.invalid, "a lock needs a name") }
         guard names.count == 1 || kind == .exclusive else {

@@ -89,7 +89,7 @@ extension GatewayServices {
     ) async throws -> Bool {
         try await runs.answer(
             approval, asked: try time.map(Self.time), RunDecision(verdict, by: caller.name),
-            isOperator: caller.controlsEffects, hasToken: !caller.tokens.isEmpty) == 0
+            isOperator: caller.controlsEffects, isNamed: !caller.tokens.isEmpty) == 0
     }
 
     static func time(asked text: String) throws(Refusal) -> WallTime {

@@ -13,7 +13,7 @@ extension JobContext {
     /// - Throws: ``JobsError`` with `noLocks` if there are no lock nodes. `LockError` if the lock was not acquired or
     ///   its lease was lost. Otherwise what `body` throws.
     public func withLock<Result: Sendable>(
-        _ name: String, ttl: Duration = .seconds(10), wait: LockWait = .upTo(.seconds(10)),
+        _ name: String, ttl: Duration = .seconds(10), wait: LockWait = .standard,
         _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
         try await requiredLocks().withLock(LockName(name), ttl: ttl, wait: wait, body)

@@ -11,7 +11,7 @@ extension LockCluster {
     /// - Parameters:
     ///   - ttl: At least 10 ms, at most the cluster's maximum TTL.
     ///   - wait: How long to wait in line while others hold the lock or nodes are missing.
-    public func acquire(
+    package func acquire(
         _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> Lease {
         try await take(LockRequest(name, ttl: ttl), wait: wait)
@@ -21,7 +21,7 @@ extension LockCluster {
     /// other's. The lease has one token, which is larger than every earlier token of each name.
     ///
     /// - Parameter names: 1 to 256, in any order.
-    public func acquire(
+    package func acquire(
         all names: [LockName], ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> Lease {
         try await take(LockRequest(all: names, ttl: ttl), wait: wait)
@@ -30,7 +30,7 @@ extension LockCluster {
     /// Acquires a lock together with other readers, while no writer holds it or has waited longer. A writer is a
     /// caller of `acquire(_:ttl:wait:)`. The caller renews and releases the lease;
     /// `withSharedLock(_:ttl:wait:holdAtMost:reentrant:_:)` does both by itself.
-    public func acquireShared(
+    package func acquireShared(
         _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> SharedLease {
         SharedLease(lease: try await take(LockRequest(name, mode: .shared, ttl: ttl), wait: wait))
@@ -40,7 +40,7 @@ extension LockCluster {
     /// timeout.
     ///
     /// The lease is no longer valid when this is called. A cancelled task may call it too. Repeating it does no harm.
-    public func release(_ lease: Lease) async {
+    package func release(_ lease: Lease) async {
         // First, because another client may hold the lock before the last node has answered.
         let wasHeld = lease.release()
         meters.released(wasHeld: wasHeld)
@@ -60,7 +60,7 @@ extension LockCluster {
     }
 
     /// See ``release(_:)-(Lease)``.
-    public func release(_ lease: SharedLease) async { await release(lease.lease) }
+    package func release(_ lease: SharedLease) async { await release(lease.lease) }
 
     func take(_ request: LockRequest, wait: LockWait) async throws(LockError) -> Lease {
         try await compete(request, wait: wait) { await self.attempt(request, home: $0, ticket: $1) }

@@ -2,21 +2,21 @@
 /// valid ``LockName``.
 extension LockCluster {
     /// See ``acquire(_:ttl:wait:)``.
-    public func acquire(
+    package func acquire(
         _ name: some StringProtocol, ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> Lease {
         try await acquire(LockName(String(name)), ttl: ttl, wait: wait)
     }
 
     /// See ``acquire(all:ttl:wait:)``.
-    public func acquire(
+    package func acquire(
         all names: [some StringProtocol], ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> Lease {
         try await acquire(all: lockNames(names), ttl: ttl, wait: wait)
     }
 
     /// See ``acquireShared(_:ttl:wait:)``.
-    public func acquireShared(
+    package func acquireShared(
         _ name: some StringProtocol, ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> SharedLease {
         try await acquireShared(LockName(String(name)), ttl: ttl, wait: wait)
@@ -24,7 +24,8 @@ extension LockCluster {
 
     /// See ``withLock(_:ttl:wait:holdAtMost:reentrant:_:)``.
     public func withLock<Result: Sendable>(
-        _ name: some StringProtocol, ttl: Duration = .seconds(10), wait: LockWait = .none, holdAtMost: Duration? = nil,
+        _ name: some StringProtocol, ttl: Duration = .seconds(10), wait: LockWait = .standard,
+        holdAtMost: Duration? = nil,
         reentrant: Bool = false, _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
         try await withLock(
@@ -33,7 +34,7 @@ extension LockCluster {
 
     /// See ``withLocks(_:ttl:wait:holdAtMost:reentrant:_:)``.
     public func withLocks<Result: Sendable>(
-        _ names: [some StringProtocol], ttl: Duration = .seconds(10), wait: LockWait = .none,
+        _ names: [some StringProtocol], ttl: Duration = .seconds(10), wait: LockWait = .standard,
         holdAtMost: Duration? = nil, reentrant: Bool = false,
         _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
@@ -43,7 +44,8 @@ extension LockCluster {
 
     /// See ``withSharedLock(_:ttl:wait:holdAtMost:reentrant:_:)``.
     public func withSharedLock<Result: Sendable>(
-        _ name: some StringProtocol, ttl: Duration = .seconds(10), wait: LockWait = .none, holdAtMost: Duration? = nil,
+        _ name: some StringProtocol, ttl: Duration = .seconds(10), wait: LockWait = .standard,
+        holdAtMost: Duration? = nil,
         reentrant: Bool = false, _ body: @escaping @Sendable (SharedLease) async throws -> Result
     ) async throws -> Result {
         try await withSharedLock(
@@ -51,7 +53,7 @@ extension LockCluster {
     }
 
     /// See ``acquireSlot(of:slots:ttl:wait:)``.
-    public func acquireSlot(
+    package func acquireSlot(
         of semaphore: some StringProtocol, slots: Int, ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> Lease {
         try await acquireSlot(of: LockName(String(semaphore)), slots: slots, ttl: ttl, wait: wait)
@@ -59,7 +61,7 @@ extension LockCluster {
 
     /// See ``withSlot(of:slots:ttl:wait:holdAtMost:_:)``.
     public func withSlot<Result: Sendable>(
-        of semaphore: some StringProtocol, slots: Int, ttl: Duration = .seconds(10), wait: LockWait = .none,
+        of semaphore: some StringProtocol, slots: Int, ttl: Duration = .seconds(10), wait: LockWait = .standard,
         holdAtMost: Duration? = nil, _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
         try await withSlot(

@@ -19,16 +19,16 @@ extension LockCluster {
     /// - Throws: ``LockError`` when the lock was not acquired. ``LockError/lost(name:token:reason:)`` when the lease
     ///   ended while `body` ran, whatever `body` returned or threw. Otherwise what `body` throws.
     public func withLock<Result: Sendable>(
-        _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .none, holdAtMost: Duration? = nil,
+        _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .standard, holdAtMost: Duration? = nil,
         reentrant: Bool = false, _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
         try await hold(LockRequest(name, ttl: ttl, mayBePassed: true), wait, holdAtMost, reentrant, body)
     }
 
-    /// Like `withLock(_:ttl:wait:holdAtMost:reentrant:_:)`, for several names at once; see
-    /// `acquire(all:ttl:wait:)`.
+    /// Like `withLock(_:ttl:wait:holdAtMost:reentrant:_:)`, for 1 to 256 names at once: all of them or none. The
+    /// lease has one token, which is larger than every earlier token of each name.
     public func withLocks<Result: Sendable>(
-        _ names: [LockName], ttl: Duration = .seconds(10), wait: LockWait = .none, holdAtMost: Duration? = nil,
+        _ names: [LockName], ttl: Duration = .seconds(10), wait: LockWait = .standard, holdAtMost: Duration? = nil,
         reentrant: Bool = false, _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
         try await hold(LockRequest(all: names, ttl: ttl), wait, holdAtMost, reentrant, body)
@@ -43,10 +43,10 @@ extension LockCluster {
         try await hold(LockRequest(all: names, ttl: ttl, waiter: waiter), wait, nil, false, body)
     }
 
-    /// Like `withLock(_:ttl:wait:holdAtMost:reentrant:_:)`, together with other readers; see
-    /// `acquireShared(_:ttl:wait:)`. A reader cannot become a writer while it reads.
+    /// Like `withLock(_:ttl:wait:holdAtMost:reentrant:_:)`, together with other readers, while no writer holds the
+    /// lock or has waited longer. A reader cannot become a writer while it reads.
     public func withSharedLock<Result: Sendable>(
-        _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .none, holdAtMost: Duration? = nil,
+        _ name: LockName, ttl: Duration = .seconds(10), wait: LockWait = .standard, holdAtMost: Duration? = nil,
         reentrant: Bool = false, _ body: @escaping @Sendable (SharedLease) async throws -> Result
     ) async throws -> Result {
         try await hold(LockRequest(name, mode: .shared, ttl: ttl), wait, holdAtMost, reentrant) { lease in
@@ -76,7 +76,8 @@ extension LockCluster {
         guard let observer = Self.blockObserver else {
             return try await hold(try await take(request, wait: wait), atMost: holdAtMost, body)
         }
-        let lease = try await observer.wait { try await self.take(request, wait: wait) }
+        let patience: LockWait = observer.isInCode ? wait.inWorkflow : wait
+        let lease = try await observer.wait { try await self.take(request, wait: patience) }
         return try await holdObserved(lease, atMost: holdAtMost, body)
     }
 

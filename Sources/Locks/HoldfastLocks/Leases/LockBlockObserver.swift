@@ -1,5 +1,8 @@
 /// Surrounds the bodies of `withLock` in a workflow's code, which gives up its locks whenever its run waits.
 package protocol LockBlockObserver: Sendable {
+    /// Whether the caller is the workflow's own code, and not one of its steps.
+    var isInCode: Bool { get }
+
     /// Whether the caller is in a block with which the workflow's code has taken this lease.
     func hasEntered(_ lease: Lease) -> Bool
 

@@ -28,7 +28,7 @@ extension LockCluster {
     /// If all slots are held, `retryAfter` in ``LockError/held(name:retryAfter:nodes:)`` is the time until the first of
     /// their leases ends.
     /// - Parameter slots: 1 to ``maximumSlots``.
-    public func acquireSlot(
+    package func acquireSlot(
         of semaphore: LockName, slots: Int, ttl: Duration = .seconds(10), wait: LockWait = .none
     ) async throws(LockError) -> Lease {
         guard (1...Self.maximumSlots).contains(slots) else {
@@ -47,7 +47,7 @@ extension LockCluster {
     /// Runs `body` while holding a slot of a semaphore. Otherwise like
     /// `withLock(_:ttl:wait:holdAtMost:reentrant:_:)`.
     public func withSlot<Result: Sendable>(
-        of semaphore: LockName, slots: Int, ttl: Duration = .seconds(10), wait: LockWait = .none,
+        of semaphore: LockName, slots: Int, ttl: Duration = .seconds(10), wait: LockWait = .standard,
         holdAtMost: Duration? = nil, _ body: @escaping @Sendable (Lease) async throws -> Result
     ) async throws -> Result {
         let lease = try await acquireSlot(of: semaphore, slots: slots, ttl: ttl, wait: wait)

@@ -63,9 +63,9 @@ public struct RunQuestion: Sendable, Hashable {
         return "\(tool) \(reason == .permission) \(words.joined(separator: " "))"
     }
 
-    /// - Parameter hasToken: Whether a token of the gateway proves who answers.
-    package func refusesStarter(hasToken: Bool) -> Bool {
-        excludesStarter || hasToken && !isForOperator && !admitsStarter
+    /// - Parameter isNamed: Whether a token or the program says who answers.
+    package func refusesStarter(isNamed: Bool) -> Bool {
+        excludesStarter || isNamed && !isForOperator && !admitsStarter
     }
 
     /// The part of ``RunApproval/id`` behind the run.

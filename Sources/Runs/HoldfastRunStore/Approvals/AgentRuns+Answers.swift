@@ -7,14 +7,14 @@ import HoldfastValues
 extension AgentRuns {
     /// Answers a question, like ``decide(_:asked:_:)``.
     /// - Parameter isOperator: Whether the person may permit a call against a switch or beyond a cap.
-    /// - Parameter hasToken: Whether a token of the gateway proves the person's name.
+    /// - Parameter isNamed: Whether a token or the program names the person. A user's login name does not count.
     /// - Returns: how many more people must give the same answer. With 0 the run continues.
     package func answer(
-        _ id: String, asked time: WallTime?, _ decision: RunDecision, isOperator: Bool = true, hasToken: Bool = false
+        _ id: String, asked time: WallTime?, _ decision: RunDecision, isOperator: Bool = true, isNamed: Bool = false
     ) async throws(RunError) -> Int {
         let run: String = Self.run(ofCall: id) ?? id
         let missing: Int = try await store.holding(run).answer(
-            id, asked: time, decision, isOperator: isOperator, hasToken: hasToken)
+            id, asked: time, decision, isOperator: isOperator, isNamed: isNamed)
         let verdict: String = decision.members["verdict"]?.string ?? ""
         Audit.record(.answer, run: run, by: decision.by, ["question": id, "verdict": verdict])
         return missing
@@ -23,7 +23,7 @@ extension AgentRuns {
 
 extension RunStore {
     fileprivate func answer(
-        _ id: String, asked time: WallTime?, _ decision: RunDecision, isOperator: Bool, hasToken: Bool
+        _ id: String, asked time: WallTime?, _ decision: RunDecision, isOperator: Bool, isNamed: Bool
     ) async throws(RunError) -> Int {
         var question: RunApproval? = try await questions([id]).first
         if question == nil, let run = AgentRuns.run(ofCall: id) {
@@ -43,7 +43,7 @@ extension RunStore {
                     "a switch, a cap or a read has stopped \(id), so only a token with the scope effects permits it")
             }
             try approval.question.check(decision.verdict)
-            try await checkApprover(decision.by, of: approval, hasToken: hasToken)
+            try await checkApprover(decision.by, of: approval, isNamed: isNamed)
             if approval.question.approvers > 1, let votes = try await vote(decision, on: approval) {
                 let names: [String] = votes.filter { $0.verdict == decision.verdict }.map(\.by)
                 if names.count < approval.question.approvers { return approval.question.approvers - names.count }
@@ -55,9 +55,9 @@ extension RunStore {
         return 0
     }
 
-    private func checkApprover(_ name: String, of approval: RunApproval, hasToken: Bool) async throws(RunError) {
+    private func checkApprover(_ name: String, of approval: RunApproval, isNamed: Bool) async throws(RunError) {
         let question: RunQuestion = approval.question
-        let refusesStarter = question.refusesStarter(hasToken: hasToken)
+        let refusesStarter = question.refusesStarter(isNamed: isNamed)
         guard refusesStarter || question.approvers > 1 else { return }
         guard !name.isEmpty else { throw .invalid("the answer to \(approval.id) needs the name of the person") }
         guard refusesStarter else { return }

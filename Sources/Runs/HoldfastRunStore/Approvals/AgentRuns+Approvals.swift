@@ -49,7 +49,7 @@ extension AgentRuns {
                 try await decide(approval, asked: time, decision)
             }
         }
-        _ = try await answer(approval, asked: time, decision)
+        _ = try await answer(approval, asked: time, decision, isNamed: !decision.by.isEmpty)
     }
 
     /// Splits the id of a question into run and place. The id of the run may contain colons.

@@ -67,7 +67,7 @@ import Testing
                     try await runs.follow(text) { if case .asked = $0.event { false } else { true } }
                     try await runs.say(text, to: text, by: text)
                     try await runs.decide(
-                        "\(text):1:0", RunDecision(.approve(arguments: ["to": .string(text)]), by: text))
+                        "\(text):1:0", RunDecision(.approve(arguments: ["to": .string(text)]), by: text + "2"))
                     var questions = 0
                     try await runs.follow(text) { entry in
                         if case .asked = entry.event { questions += 1 }

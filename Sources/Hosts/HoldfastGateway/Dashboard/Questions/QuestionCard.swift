@@ -19,7 +19,7 @@ struct QuestionCard: Sendable {
     private var time: String { RQTime.format(approval.asked) }
     private var isRepeat: Bool { if case .unknownOutcome = question.reason { true } else { false } }
     private var isStarter: Bool {
-        question.refusesStarter(hasToken: !caller.tokens.isEmpty)
+        question.refusesStarter(isNamed: !caller.tokens.isEmpty)
             && open.run.startedBy?.lowercased() == caller.name.lowercased()
     }
 

@@ -5,9 +5,9 @@ public struct ToolApproval: Sendable {
     public var expires: Duration?
     /// How many different people must approve.
     public var approvers: Int = 1
-    /// Whether the person who started the run may not approve, also on the command line and in code.
+    /// Whether the person who started the run may not approve, also on the command line.
     public var excludesStarter: Bool = false
-    /// Whether that person may approve with a token of the gateway.
+    /// Whether that person may approve with a token of the gateway, or through a program that names them.
     public var admitsStarter: Bool = false
     /// Whether no call needs permission, whatever its arguments are.
     package private(set) var isNever = false
