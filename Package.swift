@@ -229,6 +229,7 @@ add(
             [
                 "HoldfastAgents", "HoldfastCluster", "HoldfastCrypto", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime",
+                "HoldfastWorkflows",
             ]),
         module(
             "Holdfast",
@@ -556,8 +557,9 @@ add(
         tests(
             "HoldfastJobsTests",
             [
-                "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastRuntime", "HoldfastValues", "JobFaults", "LocalHTTPServer", "LockFaults", "Patience",
+                "HoldfastCluster", "HoldfastConnection", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", "JobFaults", "LocalHTTPServer",
+                "LockFaults", "Patience",
                 "PythonEnvironment", "RedisFixture", "TestWorld", "job-worker", log, metrics, metricsTestKit, tracing,
                 inMemoryTracing,
             ]),
@@ -588,15 +590,17 @@ add(
         tests(
             "HoldfastWorkflowsTests",
             [
-                "AgentFaults", "HoldfastAgents", "HoldfastJobs", "HoldfastLocks", "HoldfastProcess", "HoldfastRedis",
-                "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting", "HoldfastWorkflows", "RedisFixture",
+                "AgentFaults", "HoldfastAgents", "HoldfastConnection", "HoldfastJobs", "HoldfastLocks",
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRunCore", "HoldfastRuntime", "HoldfastTesting",
+                "HoldfastWorkflows", "RedisFixture",
                 "TestWorld", "agent-worker",
             ]),
         tests(
             "HoldfastAgentsTests",
             [
-                "AgentFaults", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs", "HoldfastLocks",
-                "HoldfastMCP", "HoldfastModels", "HoldfastProcess", "HoldfastRedis", "HoldfastRunArchive",
+                "AgentFaults", "HoldfastAgents", "HoldfastCluster", "HoldfastConnection", "HoldfastHTTP",
+                "HoldfastJobs", "HoldfastLocks", "HoldfastMCP", "HoldfastModels", "HoldfastProcess", "HoldfastRedis",
+                "HoldfastRunArchive",
                 "HoldfastRunCore", "HoldfastRunStore", "HoldfastRuntime", "HoldfastTesting", "HoldfastWorkflows",
                 "LocalHTTPServer", "LockFaults", "RedisFixture", "TestWorld", "agent-worker",
             ]),

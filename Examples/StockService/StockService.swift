@@ -6,7 +6,7 @@ import HoldfastServices
 import Hummingbird
 import Logging
 
-/// A web service with a lock, a job and an agent. SIGTERM stops the server first, then the worker, then the clients.
+/// A web service with a lock, a job and an agent. SIGTERM stops the server first, and then the worker.
 @main
 struct StockService {
     static func main() async throws {
@@ -19,14 +19,12 @@ struct StockService {
             instructions: "You enter delivery notes into the stock.")
         var handlers = HandlerRegistry()
         handlers.register(Reserve.self)
-        holdfast.runs.serve(in: &handlers) { request in request.agent == "clerk" ? clerk : nil }
-        let worker = try holdfast.worker(queues: ["stock", holdfast.runs.queue.text], handlers: handlers)
+        let worker = try holdfast.worker(queues: ["stock"], handlers: handlers, agents: ["clerk": clerk])
 
         let port = ProcessInfo.processInfo.environment["PORT"].flatMap(Int.init) ?? 8080
         let application = Application(
             router: try routes(holdfast, metrics), configuration: .init(address: .hostname("127.0.0.1", port: port)),
-            services: [RedisClientService(holdfast.store), LockClusterService(holdfast.locks), WorkerService(worker)],
-            logger: Logger(label: "stock"))
+            services: [worker], logger: Logger(label: "stock"))
         try await application.runService()
     }
 

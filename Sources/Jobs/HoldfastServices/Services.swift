@@ -6,7 +6,7 @@ public import ServiceLifecycle
 /// Runs a worker in a `ServiceGroup` of
 /// [swift-service-lifecycle](https://github.com/swift-server/swift-service-lifecycle).
 ///
-/// There is such a type for everything in Holdfast that runs as long as a server does:
+/// There is a service for everything else in Holdfast that runs as long as a server does:
 ///
 ///     let group = ServiceGroup(
 ///         services: [
@@ -14,7 +14,7 @@ public import ServiceLifecycle
 ///             LockClusterService(locks),
 ///             ElectionService(election) { leadership in try await sendReminders(leadership.term) },
 ///             CronSchedulerService(scheduler),
-///             WorkerService(worker),
+///             worker,
 ///         ],
 ///         gracefulShutdownSignals: [.sigterm])
 ///     try await group.run()
@@ -25,18 +25,22 @@ public import ServiceLifecycle
 /// A graceful shutdown is a `Worker.shutdown()`: the worker stops taking jobs and gives the running ones
 /// `WorkerConfiguration.grace` to finish. After that it cancels them and gives them back to their queues. If the
 /// group is cancelled, the worker gives its jobs back at once.
+extension Worker: Service {
+    // The worker's own `run()` cannot hear of the shutdown, because its module does not depend on the package.
+    @_implements(Service,run())
+    public func runAsService() async throws {
+        let work: () async throws(JobsError) -> Void = run
+        try await withGracefulShutdownHandler(operation: work) { self.shutdown() }
+    }
+}
+
+/// A worker as a service, which it also is by itself.
 public struct WorkerService: Service {
     private let worker: Worker
 
     public init(_ worker: Worker) { self.worker = worker }
 
-    public func run() async throws {
-        try await withGracefulShutdownHandler {
-            try await worker.run()
-        } onGracefulShutdown: {
-            worker.shutdown()
-        }
-    }
+    public func run() async throws { try await worker.runAsService() }
 }
 
 /// Runs a cron scheduler in a `ServiceGroup`. If the scheduler is the elected leader, it resigns at the shutdown.

@@ -20,6 +20,7 @@ public struct FencedValue<Value: Codable & Sendable>: Sendable {
     private let resource: RedisResource
     private let lock: LockName
     private let locks: LockCluster
+    private let store: RedisClient
     private let initial: Value
 
     /// - Parameters:
@@ -32,7 +33,7 @@ public struct FencedValue<Value: Codable & Sendable>: Sendable {
     ) throws {
         resource = try RedisResource(name, on: client, retention: retention)
         lock = try LockName(name)
-        (self.locks, self.initial) = (locks, initial)
+        (self.locks, store, self.initial) = (locks, client, initial)
     }
 
     /// The current value. It takes no lock, so make decisions inside an update instead.
@@ -55,6 +56,7 @@ public struct FencedValue<Value: Codable & Sendable>: Sendable {
         _ change: @escaping @Sendable (inout Value) async throws -> Result
     ) async throws -> Result {
         let once = try IdempotencyKey(key.utf8.count > 256 ? PortableSHA256.hex(of: key) : key)
+        try await locks.registerOnce(with: store)
         var attempt: Int = 1
         while true {
             do {

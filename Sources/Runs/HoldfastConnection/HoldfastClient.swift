@@ -5,6 +5,7 @@ public import HoldfastLocks
 import HoldfastProcess
 public import HoldfastRedis
 public import HoldfastResources
+public import HoldfastWorkflows
 
 /// A program's connections to its store and its lock nodes, and the things that need them.
 ///
@@ -85,13 +86,26 @@ public struct HoldfastClient: Sendable {
         try Queue(name, client: store, keys: keys)
     }
 
-    /// A worker whose jobs can take locks. It begins to work in `run()`.
-    /// - Parameter queues: The queues of its jobs. To execute runs, add `runs.queue.text`.
-    public func worker(
-        queues: [String] = ["default"], handlers: HandlerRegistry,
+    /// A worker with the witness and these lock nodes. It begins to work in `run()`. With `HoldfastServices`, it is a
+    /// service of a `ServiceGroup`.
+    /// - Parameters:
+    ///   - queues: The queues of the jobs that `handlers` know. The queue of runs is added if it is needed.
+    ///   - agents: The agents by their names.
+    /// - Precondition: The names of the workflows differ.
+    public func worker<each Input, each Output>(
+        queues: [String] = ["default"], handlers: HandlerRegistry = HandlerRegistry(),
+        workflows: repeat Workflow<each Input, each Output>, agents: [String: Agent] = [:],
         configuration: WorkerConfiguration = WorkerConfiguration()
     ) throws(JobsError) -> Worker {
+        // A worker without handlers would fail the jobs of others.
+        var queues: [String] = handlers.functions.isEmpty ? [] : queues
         var handlers: HandlerRegistry = handlers
+        var hasRuns: Bool = !agents.isEmpty
+        for _ in repeat each workflows { hasRuns = true }
+        if hasRuns {
+            runs.serve(in: &handlers, workflows: repeat each workflows, agent: { agents[$0.agent] })
+            if !queues.contains(runs.queue.text) { queues.append(runs.queue.text) }
+        }
         handlers.locks = handlers.locks ?? locks
         return try Worker(queues: queues, client: store, handlers: handlers, configuration: configuration, keys: keys)
     }

@@ -26,6 +26,7 @@ extension AgentRuns {
             return try await agent(request).map { .agent($0) }
         }
         serve(in: &handlers, names: Set(known.keys), keeps: true, observe: observe, performer: performer)
+        handlers.needsWitness = lacksWitness
     }
 
     /// Starts a run of a workflow. The same input under the same id starts it only once, even after its end.

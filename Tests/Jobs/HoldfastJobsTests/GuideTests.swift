@@ -1,6 +1,7 @@
 import Checkout
 import Foundation
 import HoldfastCluster
+import HoldfastConnection
 import HoldfastHTTP
 import HoldfastJobs
 import HoldfastRedis
@@ -50,8 +51,9 @@ import Testing
             let secret = try WebhookSecret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")
             let http = HTTPClient(WebhookDelivery.configuration())
             handlers.deliver(WebhookDelivery(http: http) { url in [secret] })
-            let client = try RedisClient(url: url, scripts: JobScripts.all)
-            let worker = try Worker(queues: ["default"], client: client, handlers: handlers)
+            let holdfast = try await HoldfastClient.connect(store: url)
+            let worker = try holdfast.worker(handlers: handlers)
+            let client = holdfast.store
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await worker.run() }
                 let queue = try Queue("default", client: client)
@@ -64,7 +66,7 @@ import Testing
                 try await group.waitForAll()
             }
             await http.close()
-            await client.close()
+            await holdfast.close()
         }
     }
 

@@ -53,7 +53,7 @@ import Testing
             (configuration.lease, configuration.grace) = (.seconds(120), grace)
             let worker = try Worker(
                 queues: [queue.name], client: client, handlers: handlers, configuration: configuration)
-            let services: [any Service] = [RedisClientService(client), WorkerService(worker)]
+            let services: [any Service] = [RedisClientService(client), worker]
             let group = ServiceGroup(services: services + (fails ? [FailingService(signal: begun)] : []))
             try await body(Server(group: group, client: client, queue: queue, jobs: jobs, begun: begun))
             await client.close()

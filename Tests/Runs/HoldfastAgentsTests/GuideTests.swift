@@ -1,7 +1,9 @@
 import Checkout
 import Foundation
 import HoldfastAgents
+import HoldfastConnection
 import HoldfastJobs
+import HoldfastTesting
 import Testing
 
 /// The code of docs/swift/agents.md, compiled and run. `theGuideShowsThisCode` compares the two.
@@ -58,12 +60,10 @@ struct Deposit: Tool {
         let script = try #require(try Self.blocks("json").first)
         let bank = Bank()
         let agent = Agent(model: try ScriptedModel(json: script), tools: try ToolSet([Deposit(bank: bank)]))
-        try await RunFixture.with { fixture in
-            let client = fixture.client
-            let runs = AgentRuns(client)
-            var handlers = HandlerRegistry()
-            runs.serve(in: &handlers) { request in request.agent == "clerk" ? agent : nil }
-            let worker = try Worker(queues: [runs.queue], client: client, handlers: handlers)
+        try await TestCluster.with { cluster in
+            let holdfast = try await HoldfastClient.connect(store: cluster.storeURL, nodes: cluster.nodeURLs)
+            let worker = try holdfast.worker(agents: ["clerk": agent])
+            let runs = holdfast.runs
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await worker.run() }
 
@@ -74,6 +74,7 @@ struct Deposit: Tool {
                 worker.shutdown()
                 try await group.waitForAll()
             }
+            await holdfast.close()
         }
     }
 

@@ -1,6 +1,7 @@
 import Checkout
 import Foundation
 import HoldfastAgents
+import HoldfastConnection
 import HoldfastJobs
 import HoldfastTesting
 import HoldfastWorkflows
@@ -46,8 +47,9 @@ struct Claim: GraphState {
 
 @Suite("The guide to workflows", .timeLimit(.minutes(1))) struct GuideTests {
     @Test func stepsRun() async throws {
-        try await WorkflowFixture.with { fixture in
-            let (client, bank) = (fixture.client, Bank())
+        try await TestCluster.with { cluster in
+            let holdfast = try await HoldfastClient.connect(store: cluster.storeURL, nodes: cluster.nodeURLs)
+            let bank = Bank()
             let refund = Workflow("refund") { (run, order: Order) in
                 let cents = try await run.step("find the payment", .pure, with: order) { order, _ in
                     try await bank.payment(for: order.id)
@@ -61,10 +63,8 @@ struct Claim: GraphState {
                 }
                 return cents
             }
-            let runs = AgentRuns(client)
-            var handlers = HandlerRegistry()
-            runs.serve(in: &handlers, workflows: refund)
-            let worker = try Worker(queues: [runs.queue], client: client, handlers: handlers)
+            let worker = try holdfast.worker(workflows: refund)
+            let runs = holdfast.runs
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await worker.run() }
                 let handle = try await refund.start(Order(id: "7"), on: runs, options: StartOptions(id: "refund-7"))
@@ -74,6 +74,7 @@ struct Claim: GraphState {
                 try await group.waitForAll()
             }
             #expect(await bank.paid == ["refund-7:2:0": 900])
+            await holdfast.close()
         }
     }
 

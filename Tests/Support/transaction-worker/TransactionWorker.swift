@@ -21,7 +21,8 @@ struct TransactionWorker {
             while true { pause() }
         }
         let client = RedisClient(try RedisConfiguration(url: arguments[0]), scripts: JobScripts.all)
-        let runs = AgentRuns(client)
+        var runs = AgentRuns(client)
+        runs.witness = nil
         var handlers = HandlerRegistry()
         runs.serve(in: &handlers, workflows: Database(driver: driver, runs: runs).deposits())
         var configuration = WorkerConfiguration()

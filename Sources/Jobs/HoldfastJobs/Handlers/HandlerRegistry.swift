@@ -23,6 +23,10 @@ public struct HandlerRegistry: Sendable {
     public var locks: LockCluster?
     /// Gives the witness of jobs its lock nodes if there are no ``locks``. It returns nil if none are known.
     package var connectLocks: (@Sendable () async throws -> LockCluster?)?
+    /// Whether these handlers execute runs whose witness has no lock nodes but ``locks``.
+    package var needsWitness: Bool = false
+    /// Set by a tool that measures or tests somebody's store, where it must not choose the lock nodes.
+    package var isGuest: Bool = false
 
     /// - Parameter locks: See ``locks``.
     public init(locks: LockCluster? = nil) { self.locks = locks }

@@ -20,6 +20,7 @@ extension Worker {
             return !state.hasRun
         }
         precondition(isFirst, "a worker runs once; make a new one")
+        try await checkLockNodes()
         try await register()
         ChaosProbe.current?.serve(lease: configuration.lease)
         emit(.started(name: name))

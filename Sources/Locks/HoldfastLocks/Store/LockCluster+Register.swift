@@ -8,7 +8,8 @@ extension LockCluster {
     static let choiceInterval: Duration = .seconds(3)
 
     /// Records in the store that it works with these lock nodes, so that processes with other ones, or with none, are
-    /// refused. Call it once, before the first lock that guards the store's data.
+    /// refused. Workers and typed values do this themselves. Otherwise call it once, before the first lock
+    /// that guards the store's data.
     ///
     /// The cluster keeps checking until it is closed. It stops granting locks when they were moved elsewhere. A store
     /// that does not answer is checked as soon as it does.
@@ -27,6 +28,11 @@ extension LockCluster {
             }
         }
         await choiceWatch.withLock { exchange(&$0, with: task) }?.end()
+    }
+
+    /// Like ``register(with:)``, unless this cluster has a store already.
+    package func registerOnce(with store: RedisClient) async throws(LockError) {
+        if choiceWatch.withLock({ $0 == nil }) { try await register(with: store) }
     }
 }
 

@@ -66,6 +66,7 @@ final class StoreLoad: Sendable {
 
     private func workers() throws -> (Worker, Worker) {
         var handlers: HandlerRegistry = HandlerRegistry()
+        handlers.isGuest = true
         handlers.locks = locks
         handlers.register(Self.function) { [self] (_: [String: Int], context: JobContext) in
             guard effects.withLock({ $0.insert(context.jobID).inserted }) else { return }

@@ -41,6 +41,7 @@ package struct RunCalls: QueuedLoad {
                 var served = AgentRuns(consumer, keys: keys)
                 served.witness = EffectWitness(locks: locks, lifetime: .seconds(60))
                 var handlers = HandlerRegistry()
+                handlers.isGuest = true
                 served.serve(in: &handlers, workflows: RunLoad.workflow)
                 var load = RunCalls(
                     RunLoad.workflow.name, inputs: ["\(RunLoad.steps)"], on: AgentRuns(producer, keys: keys),

@@ -116,6 +116,7 @@ package struct AgentLoad: Sendable {
         let model: BusyModel = BusyModel(steps: steps, first: protection == .writes ? "look" : "nothing")
         let agent = Agent(model: model, tools: try ToolSet(tools), limits: limits)
         var handlers = HandlerRegistry(locks: locks)
+        handlers.isGuest = true
         let progress = ProgressLog(runtime)
         let observe: @Sendable (String, AgentEvent) -> Void = { _, _ in progress.advance() }
         if isGraph {

@@ -63,6 +63,7 @@ package struct RunLoad: Sendable {
 
     private func worker(for runs: AgentRuns) throws -> Worker {
         var handlers: HandlerRegistry = HandlerRegistry()
+        handlers.isGuest = true
         runs.serve(in: &handlers, workflows: Self.workflow)
         return try Worker.measured(runs.queue, runs.client, handlers) { $0.concurrency = max($0.concurrency, callers) }
     }

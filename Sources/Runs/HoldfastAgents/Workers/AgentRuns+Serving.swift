@@ -21,7 +21,11 @@ extension AgentRuns {
         agent: @escaping Directory
     ) {
         serve(in: &handlers, names: [], observe: observe, performer: Self.performers(agent))
+        handlers.needsWitness = lacksWitness
     }
+
+    /// Whether the witness is on, and has no lock nodes of its own.
+    package var lacksWitness: Bool { witness.map { $0.locks == nil } ?? false }
 
     /// Registers the handlers for runs of agents and of other programs.
     /// - Parameters:

@@ -29,7 +29,9 @@ struct SampleWorker: Sendable {
     }
 
     func worker(_ queues: [String], isBurst: Bool) throws -> Worker {
-        var handlers = HandlerRegistry()
+        var handlers = HandlerRegistry(locks: sample.locks)
+        var runs = runs
+        runs.witness = nil
         runs.serve(in: &handlers, workflows: steps, try Workflow(graph), agent: { try agent(for: $0) })
         handlers.register("sample.bill") { (bill: Bill, _: JobContext) in
             try await note("bill", for: bill.input)
