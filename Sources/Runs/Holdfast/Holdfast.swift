@@ -7,6 +7,3 @@
 @_exported public import HoldfastResources
 @_exported public import HoldfastRuntime
 @_exported public import HoldfastWorkflows
-
-/// The retry policy of a job. The retry policy of a model is `HoldfastAgents.RetryPolicy`.
-public typealias RetryPolicy = HoldfastJobs.RetryPolicy

@@ -4,7 +4,7 @@ import Logging
 public struct FallbackModel: Model {
     public let models: [any Model]
 
-    /// Each model first makes its own tries, see ``RetryPolicy``.
+    /// Each model first makes its own tries, see ``CallRetry``.
     public init(_ first: any Model, then others: [any Model]) { models = [first] + others }
 
     public func complete(_ request: ModelRequest) async throws(ModelError) -> ModelResponse {

@@ -17,7 +17,7 @@ extension TestCluster {
     ///
     /// The first worker loses its connection at that point, so it records nothing more and hands nothing back.
     /// - Parameter person: Answers the run's questions, such as that about an unprotected step which was cut off.
-    /// - Throws: ``UnfinishedRun``, also if the workflow fails or never reaches the point.
+    /// - Throws: ``StalledRun``, also if the workflow fails or never reaches the point.
     public func run<Input, Output>(
         _ workflow: Workflow<Input, Output>, _ input: Input, crashing point: CrashPoint,
         timeout: Duration = .seconds(60), person: Person? = nil
@@ -45,7 +45,7 @@ extension TestCluster {
     }
 
     /// Executes an agent on a worker that crashes at a tool, lets another worker continue, and returns the run's end.
-    /// - Throws: ``UnfinishedRun``, also if the agent never reaches the point.
+    /// - Throws: ``StalledRun``, also if the agent never reaches the point.
     public func run(
         _ agent: Agent, _ input: String, crashing point: CrashPoint, timeout: Duration = .seconds(60),
         person: Person? = nil
@@ -97,7 +97,7 @@ extension TestCluster {
                 do { _ = try await end(of: run, patience: timeout, person: person, mayBeRepaired: false) } catch {
                     return error
                 }
-                return UnfinishedRun(description: "the run has ended, and has not come to the point \(point)")
+                return StalledRun(description: "the run has ended, and has not come to the point \(point)")
             }
             defer { group.cancelAll() }
             return await group.next() ?? nil

@@ -53,7 +53,7 @@ extension TestCluster {
 
     /// Executes a durable run of an agent, and returns how it ended.
     /// - Parameter person: Answers the run's questions. Without one, a question fails the test.
-    /// - Throws: ``UnfinishedRun``.
+    /// - Throws: ``StalledRun``.
     public func run(
         _ agent: Agent, _ input: String, patience: Duration = .seconds(60), person: Person? = nil
     ) async throws -> RunEnd {
@@ -65,7 +65,7 @@ extension TestCluster {
 
     /// Executes a workflow, and returns its output. It then replays the code against the journal, without its steps.
     /// - Parameter person: Answers the run's questions. Without one, a question fails the test.
-    /// - Throws: ``UnfinishedRun``, also if the workflow fails, or if a replay asks for other steps.
+    /// - Throws: ``StalledRun``, also if the workflow fails, or if a replay asks for other steps.
     public func run<Input, Output>(
         _ workflow: Workflow<Input, Output>, _ input: Input, patience: Duration = .seconds(60), person: Person? = nil
     ) async throws -> Output {
@@ -84,13 +84,13 @@ extension TestCluster {
             try await self.end(of: run, patience: patience, person: person, mayBeRepaired: false)
         }
         guard end.status == .completed, let output = try await runs.result(of: run, workflow, patience: patience) else {
-            throw UnfinishedRun(description: "the workflow is \(end.status.rawValue): \(end.reason)")
+            throw StalledRun(description: "the workflow is \(end.status.rawValue): \(end.reason)")
         }
         let entries = try await runs.wholeEntries(of: run)
         // The order of a small Dictionary or Set is often the same by chance.
         for _ in 1...4 {
             if let reason = try await runs.replay(run, entries, with: workflow.program) {
-                throw UnfinishedRun(description: "the workflow would not survive a wait or a crash: \(reason)")
+                throw StalledRun(description: "the workflow would not survive a wait or a crash: \(reason)")
             }
         }
         return output

@@ -19,7 +19,7 @@ public struct TransactionTool<Input: Codable & Sendable, Output: Codable & Senda
 
     public var parameters: JSONSchema { JSONSchema(of: Input.self) }
     public var keyLifetime: Duration { Self.retryTime }
-    public var retry: RetryPolicy? { .within(Self.retryTime) }
+    public var retry: CallRetry? { .within(Self.retryTime) }
 
     init(_ name: String, description: String, effect: ToolEffect, timeLimit: Duration, body: @escaping AnyTool.Body) {
         self.name = name

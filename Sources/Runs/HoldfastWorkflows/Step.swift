@@ -6,9 +6,9 @@ public struct StepLimits: Sendable {
     public var time: Duration
     /// What happens when the step throws an error. It is not tried again after `HoldfastAgents.ToolError.refused`, or
     /// if its effect forbids that.
-    public var retry: HoldfastAgents.RetryPolicy
+    public var retry: CallRetry
 
-    public init(time: Duration = .seconds(60), retry: HoldfastAgents.RetryPolicy = .steps) {
+    public init(time: Duration = .seconds(60), retry: CallRetry = .steps) {
         self.time = time
         self.retry = retry
     }
@@ -126,6 +126,11 @@ public struct Step<Value: Codable & Sendable>: Sendable {
         var step: Step = self
         step.order.tool.lookUp = lookUp
         return step
+    }
+
+    func using(_ names: SharedNames, _ lookUp: LookUp?) -> Step {
+        let step: Step = names == SharedNames() ? self : using(names)
+        return lookUp.map { step.using($0) } ?? step
     }
 }
 

@@ -8,65 +8,39 @@ extension WorkflowRun {
     ///     }
     ///
     /// - Parameters:
-    ///   - name: The name in the journal. Runs that wait need it after a change of the code.
-    ///   - effect: What happens if the step is executed twice. By default a person is asked after a crash.
     ///   - arguments: They are recorded, and a replay with others stops the run. Questions, caps and the list of
     ///     effects see their properties, or `input` for a value without properties.
-    ///   - names: The shared state that the step reads or writes.
-    ///   - lookUp: Finds the effect of an attempt whose outcome is unknown.
     ///   - body: Gets the arguments, as a person may have changed them, and the step's idempotency key.
-    /// - Throws: ``StepFailure``, ``WorkflowPause``, and `HoldfastAgents.RunError` if the workflow has changed.
+    ///
+    /// The other parameters and the errors are those of a step without arguments.
     @discardableResult
     public func step<Arguments: Codable & Sendable, Value: Codable & Sendable>(
         _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), with arguments: Arguments,
         names: SharedNames = SharedNames(), lookUp: LookUp? = nil, limits: StepLimits = StepLimits(),
-        _ body: @escaping @Sendable (Arguments, ToolContext) async throws -> Value
+        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
+        _ body: @escaping @Sendable (Arguments, ToolContext) async throws -> Value,
+        undo: (@Sendable (Value, ToolContext) async throws -> Void)? = nil
     ) async throws -> Value {
-        let step = try Step(name, effect, with: arguments, limits: limits, body).using(names)
-        return try await perform((lookUp.map { step.using($0) } ?? step).order)
+        var step: Step<Value> = try Step(name, effect, with: arguments, limits: limits, body)
+        if let undo { step.setUndo(undoEffect, limits: limits, undo) }
+        return try await perform(step.using(names, lookUp).order)
     }
 
     /// Executes a step with arguments and without a result.
     @_disfavoredOverload
     public func step<Arguments: Codable & Sendable>(
         _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), with arguments: Arguments,
-        names: SharedNames = SharedNames(), limits: StepLimits = StepLimits(),
-        _ body: @escaping @Sendable (Arguments, ToolContext) async throws -> Void
-    ) async throws {
-        let _: NoResult = try await step(name, effect, with: arguments, names: names, limits: limits) {
-            try await body($0, $1)
-            return NoResult()
-        }
-    }
-
-    /// Executes a step with arguments that is undone if the run fails or is cancelled later.
-    /// - Parameters:
-    ///   - undoEffect: What happens if `undo` is executed twice.
-    ///   - undo: Gets the result of the step.
-    @discardableResult
-    public func step<Arguments: Codable & Sendable, Value: Codable & Sendable>(
-        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), with arguments: Arguments,
-        limits: StepLimits = StepLimits(), undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
-        _ body: @escaping @Sendable (Arguments, ToolContext) async throws -> Value,
-        undo: @escaping @Sendable (Value, ToolContext) async throws -> Void
-    ) async throws -> Value {
-        try await perform(
-            Step(name, effect, with: arguments, limits: limits, undoEffect: undoEffect, body, undo: undo).order)
-    }
-
-    /// Executes a step with arguments and without a result that is undone if the run fails or is cancelled later.
-    @_disfavoredOverload
-    public func step<Arguments: Codable & Sendable>(
-        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), with arguments: Arguments,
-        limits: StepLimits = StepLimits(), undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
+        names: SharedNames = SharedNames(), lookUp: LookUp? = nil, limits: StepLimits = StepLimits(),
+        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
         _ body: @escaping @Sendable (Arguments, ToolContext) async throws -> Void,
-        undo: @escaping @Sendable (ToolContext) async throws -> Void
+        undo: (@Sendable (ToolContext) async throws -> Void)? = nil
     ) async throws {
-        let _: NoResult = try await step(name, effect, with: arguments, limits: limits, undoEffect: undoEffect) {
-            try await body($0, $1)
+        let result: @Sendable (Arguments, ToolContext) async throws -> NoResult = { arguments, context in
+            try await body(arguments, context)
             return NoResult()
-        } undo: { _, context in
-            try await undo(context)
         }
+        try await step(
+            name, effect, with: arguments, names: names, lookUp: lookUp, limits: limits, undoEffect: undoEffect, result,
+            undo: undo.map(Self.withoutResult))
     }
 }

@@ -25,21 +25,50 @@ public struct WorkflowRun: Sendable {
     /// Executes a step without arguments once, and returns its recorded result from then on.
     ///
     /// A replay knows such a step only by its name, so a name that repeats in a run logs a warning. Pass what differs
-    /// to ``step(_:_:with:names:lookUp:limits:_:)``.
+    /// to ``step(_:_:with:names:lookUp:limits:undoEffect:_:undo:)``.
     ///
     /// - Parameters:
     ///   - name: The name in the journal. Runs that wait need it after a change of the code.
     ///   - effect: What happens if the step is executed twice. It decides what follows if the worker dies in the middle
     ///     of the step. By default a person is asked.
+    ///   - names: The shared state that the step reads or writes. If a name has changed since the run read it, the
+    ///     step is not made, and its ``StepFailure`` has a ``StepFailure/conflict``.
+    ///   - lookUp: Finds the effect of an attempt whose outcome is unknown, as the JSON of a `Value`.
+    ///   - undoEffect: What happens if `undo` is executed twice.
     ///   - body: Gets the step's idempotency key. May throw `HoldfastAgents.ToolWait` if the result comes later, and
     ///     `HoldfastAgents.ToolError.refused` if the step had no effect and must not be tried again.
+    ///   - undo: Gets the step's result if the run is refused or cancelled later. The finished steps are undone from
+    ///     the last to the first. Each undo is a step itself, with a key of its own.
     /// - Throws: ``StepFailure``, ``WorkflowPause``, and `HoldfastAgents.RunError` if the workflow has changed.
     @discardableResult
     public func step<Value: Codable & Sendable>(
-        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
-        _ body: @escaping @Sendable (ToolContext) async throws -> Value
+        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), names: SharedNames = SharedNames(),
+        lookUp: LookUp? = nil, limits: StepLimits = StepLimits(),
+        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
+        _ body: @escaping @Sendable (ToolContext) async throws -> Value,
+        undo: (@Sendable (Value, ToolContext) async throws -> Void)? = nil
     ) async throws -> Value {
-        try await perform(Step(name, effect, limits: limits, body).order)
+        var step: Step<Value> = Step(name, effect, limits: limits, body)
+        if let undo { step.setUndo(undoEffect, limits: limits, undo) }
+        return try await perform(step.using(names, lookUp).order)
+    }
+
+    /// Executes a step without a result.
+    @_disfavoredOverload
+    public func step(
+        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), names: SharedNames = SharedNames(),
+        lookUp: LookUp? = nil, limits: StepLimits = StepLimits(),
+        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
+        _ body: @escaping @Sendable (ToolContext) async throws -> Void,
+        undo: (@Sendable (ToolContext) async throws -> Void)? = nil
+    ) async throws {
+        let result: @Sendable (ToolContext) async throws -> NoResult = { context in
+            try await body(context)
+            return NoResult()
+        }
+        try await step(
+            name, effect, names: names, lookUp: lookUp, limits: limits, undoEffect: undoEffect, result,
+            undo: undo.map(Self.withoutResult))
     }
 
     /// Executes a step that does not need its idempotency key.
@@ -51,18 +80,6 @@ public struct WorkflowRun: Sendable {
         try await step(name, effect, limits: limits) { _ in try await body() }
     }
 
-    /// Executes a step without a result.
-    @_disfavoredOverload
-    public func step(
-        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
-        _ body: @escaping @Sendable (ToolContext) async throws -> Void
-    ) async throws {
-        let _: NoResult = try await step(name, effect, limits: limits) { context in
-            try await body(context)
-            return NoResult()
-        }
-    }
-
     /// Executes a step that has no result, and does not need its idempotency key.
     @_disfavoredOverload
     public func step(
@@ -72,62 +89,10 @@ public struct WorkflowRun: Sendable {
         try await step(name, effect, limits: limits) { (_: ToolContext) in try await body() }
     }
 
-    /// Executes a step that is undone if the run fails or is cancelled later.
-    ///
-    /// The finished steps are undone from the last to the first. Each `undo` is a step itself, with a key of its own.
-    /// - Parameters:
-    ///   - undoEffect: What happens if `undo` is executed twice.
-    ///   - undo: Gets the result of the step.
-    @discardableResult
-    public func step<Value: Codable & Sendable>(
-        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
-        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
-        _ body: @escaping @Sendable (ToolContext) async throws -> Value,
-        undo: @escaping @Sendable (Value, ToolContext) async throws -> Void
-    ) async throws -> Value {
-        try await perform(Step(name, effect, limits: limits, undoEffect: undoEffect, body, undo: undo).order)
-    }
-
-    /// Executes a step without a result that is undone if the run fails or is cancelled later.
-    @_disfavoredOverload
-    public func step(
-        _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), limits: StepLimits = StepLimits(),
-        undoEffect: ToolEffect = .unprotected(onUnknown: .askHuman),
-        _ body: @escaping @Sendable (ToolContext) async throws -> Void,
-        undo: @escaping @Sendable (ToolContext) async throws -> Void
-    ) async throws {
-        let _: NoResult = try await step(name, effect, limits: limits, undoEffect: undoEffect) { context in
-            try await body(context)
-            return NoResult()
-        } undo: { _, context in
-            try await undo(context)
-        }
-    }
-
-    /// Executes a step that reads or writes shared state.
-    ///
-    ///     let stock = try await run.step("look", .pure, names: SharedNames(reads: ["stock/\(item)"])) { _ in … }
-    ///     try await run.step("take", .idempotent, names: SharedNames(writes: ["stock/\(item)"])) { call in … }
-    ///
-    /// - Throws: Also a ``StepFailure`` with a ``StepFailure/conflict`` if a name has changed since the run read it.
-    @discardableResult
-    public func step<Value: Codable & Sendable>(
-        _ name: String, _ effect: ToolEffect, names: SharedNames, limits: StepLimits = StepLimits(),
-        _ body: @escaping @Sendable (ToolContext) async throws -> Value
-    ) async throws -> Value {
-        try await perform(Step(name, effect, limits: limits, body).using(names).order)
-    }
-
-    /// Executes a step without a result that writes shared state.
-    @_disfavoredOverload
-    public func step(
-        _ name: String, _ effect: ToolEffect, names: SharedNames, limits: StepLimits = StepLimits(),
-        _ body: @escaping @Sendable (ToolContext) async throws -> Void
-    ) async throws {
-        let _: NoResult = try await step(name, effect, names: names, limits: limits) { context in
-            try await body(context)
-            return NoResult()
-        }
+    static func withoutResult(
+        _ undo: @escaping @Sendable (ToolContext) async throws -> Void
+    ) -> @Sendable (NoResult, ToolContext) async throws -> Void {
+        { _, context in try await undo(context) }
     }
 
     /// Executes steps at the same time, eight at most, and returns their results in the order of `steps`.

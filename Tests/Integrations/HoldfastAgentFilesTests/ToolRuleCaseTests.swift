@@ -143,12 +143,12 @@ private struct RuleCase: Sendable {
         return schemas.count == conditions.count ? result : nil
     }
 
-    private var swiftRetry: RetryPolicy? {
+    private var swiftRetry: CallRetry? {
         func span(_ name: String) -> Duration? {
             rules["retry"]?[name].flatMap { Double($0.text) }.map { .seconds($0) }
         }
         guard rules["retry"] != nil || rules["attempts"] != nil else { return nil }
-        var policy = RetryPolicy.within(span("total_time") ?? .seconds(120))
+        var policy = CallRetry.within(span("total_time") ?? .seconds(120))
         policy.base = span("first_pause") ?? policy.base
         policy.longest = span("longest_pause") ?? policy.longest
         policy.factor = rules["retry"]?["factor"].flatMap { Double($0.text) } ?? policy.factor

@@ -9,7 +9,7 @@ import Testing
 
     /// - Returns: the pauses between the attempts of a call that always fails, in milliseconds.
     private func pauses(
-        _ effect: ToolEffect, _ retry: RetryPolicy? = nil, error: ToolError = .outcomeUnknown("down")
+        _ effect: ToolEffect, _ retry: CallRetry? = nil, error: ToolError = .outcomeUnknown("down")
     ) async throws -> [Int] {
         var tool = AnyTool(name: "pay", description: "Pays.", effect: effect) { _, _ in throw error }
         tool.retry = retry
@@ -28,12 +28,12 @@ import Testing
     }
 
     @Test func aToolHasItsOwnPolicy() async throws {
-        let policy = RetryPolicy.within(.seconds(20), base: .seconds(1), factor: 3, longest: .seconds(7))
+        let policy = CallRetry.within(.seconds(20), base: .seconds(1), factor: 3, longest: .seconds(7))
         #expect(try await pauses(.idempotent, policy) == [1000, 3000, 7000, 7000, 2000])
     }
 
     @Test func aChangedCopyOfTheDefaultKeepsItsThreeAttempts() async throws {
-        var policy = RetryPolicy.steps
+        var policy = CallRetry.steps
         policy.base = .seconds(1)
         #expect(try await pauses(.idempotent, policy) == [1000, 2000])
     }

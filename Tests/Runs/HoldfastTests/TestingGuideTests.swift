@@ -79,7 +79,7 @@ private let refund = Workflow("refund") { (run, cents: Int) in
 
     @Test func aQuestionWithoutAPersonFailsAtOnce() async throws {
         try await TestCluster.with { cluster in
-            let error = await #expect(throws: UnfinishedRun.self) { try await cluster.run(refund, 5) }
+            let error = await #expect(throws: StalledRun.self) { try await cluster.run(refund, 5) }
             #expect(error?.description == "the run asks about refund: pass a person who answers")
             let cents = try await cluster.run(refund, 7) { _ in .approve(arguments: nil) }
             #expect(cents == 7)
@@ -91,7 +91,7 @@ private let refund = Workflow("refund") { (run, cents: Int) in
             try await run.step("look", .pure) { () -> Int in throw ToolError.refused("no such order") }
         }
         try await TestCluster.with { cluster in
-            let error = await #expect(throws: UnfinishedRun.self) { try await cluster.run(broken, 1) }
+            let error = await #expect(throws: StalledRun.self) { try await cluster.run(broken, 1) }
             #expect(error?.description.contains("no such order") == true)
         }
     }

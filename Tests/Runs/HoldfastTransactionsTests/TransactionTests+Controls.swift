@@ -39,7 +39,7 @@ extension TransactionTests {
             try await credit(run, input)
             throw ToolError.refused("closed")
         }
-        await #expect(throws: UnfinishedRun.self) { try await site.cluster.run(workflow, 0) }
+        await #expect(throws: StalledRun.self) { try await site.cluster.run(workflow, 0) }
         #expect(try await site.number("SELECT cents FROM account") == 2)
     }
 

@@ -64,8 +64,8 @@ import Testing
         }
     }
 
-    @Test(arguments: [HoldfastAgents.RetryPolicy.Exhaustion.fail, .undo])
-    func aStepCanFailWithoutAPerson(_ exhaustion: HoldfastAgents.RetryPolicy.Exhaustion) async throws {
+    @Test(arguments: [CallRetry.Exhaustion.fail, .undo])
+    func aStepCanFailWithoutAPerson(_ exhaustion: CallRetry.Exhaustion) async throws {
         try await WorkflowFixture.with { fixture in
             let log = Log<String>()
             let workflow = order(log) { run in

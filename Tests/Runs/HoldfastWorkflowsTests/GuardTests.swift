@@ -66,7 +66,7 @@ private struct Declined: StepRefusal { let missing: Int }
             }
         }
         try await TestCluster.with { cluster in
-            let error = await #expect(throws: UnfinishedRun.self) { try await cluster.run(workflow, ["ann", "bob"]) }
+            let error = await #expect(throws: StalledRun.self) { try await cluster.run(workflow, ["ann", "bob"]) }
             #expect(error?.description.contains(#"input was "ann", and is "bob""#) == true)
         }
     }

@@ -42,7 +42,7 @@ import Testing
     @Test func errorsAreTriedAgainWhereTheEffectAllowsIt() async throws {
         try await WorkflowFixture.with { fixture in
             let log = Log<String>()
-            let limits = StepLimits(retry: RetryPolicy(attempts: 2, base: .milliseconds(1)))
+            let limits = StepLimits(retry: CallRetry(attempts: 2, base: .milliseconds(1)))
             let workflow = Workflow("test") { (run, _: String) in
                 do {
                     _ = try await run.step("read", .pure, limits: limits) { step -> Int in

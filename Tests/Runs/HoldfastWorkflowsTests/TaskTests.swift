@@ -150,7 +150,7 @@ import Testing
             if isNamed {
                 _ = try await cluster.run(workflow, "go")
             } else {
-                let error = await #expect(throws: UnfinishedRun.self) { try await cluster.run(workflow, "go") }
+                let error = await #expect(throws: StalledRun.self) { try await cluster.run(workflow, "go") }
                 #expect(error?.description.contains("the step look uses shared state") == true)
             }
         }

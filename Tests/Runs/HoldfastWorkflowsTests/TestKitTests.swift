@@ -61,7 +61,7 @@ import Testing
 
     @Test func aPointThatIsNeverReachedFailsTheTest() async throws {
         try await TestCluster.with { cluster in
-            let error = await #expect(throws: UnfinishedRun.self) {
+            let error = await #expect(throws: StalledRun.self) {
                 try await cluster.run(purchase(.idempotent), "go", crashing: .after("pya"))
             }
             #expect(error?.description.contains("has not come to the point") == true)

@@ -67,7 +67,7 @@ struct RunDriver: Sendable {
 
     /// The calls of the last answer, with their tools.
     private var orders: [CallOrder] {
-        let retry: RetryPolicy = agent.limits.retry
+        let retry: CallRetry = agent.limits.retry
         let tools: ToolSet = state.loop.offered(agent.tools)
         let reading: [AnyTool] = agent.tools.tools.filter(\.rules.isRead)
         let readers: [String: AnyTool] = Dictionary(reading.map { ($0.name, $0) }) { $1 }

@@ -24,7 +24,7 @@ extension ToolRunner {
     }
 
     /// Makes one call. Repeats it while its outcome is unknown, if its effect allows that.
-    private func run(_ first: AgentLoop.PlannedCall, retry: RetryPolicy) async -> AgentStep.Outcome {
+    private func run(_ first: AgentLoop.PlannedCall, retry: CallRetry) async -> AgentStep.Outcome {
         var planned: AgentLoop.PlannedCall = first
         var firstFailure: Instant?
         while true {

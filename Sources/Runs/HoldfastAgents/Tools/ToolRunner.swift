@@ -89,7 +89,7 @@ struct ToolRunner: Sendable {
             if let cause = (error as? ToolError)?.cause { return .diagnosed(message, cause) }
             guard tool.isDelegating, !(error is ToolError), context.attempt < Self.mostHandOvers, !Task.isCancelled
             else { return .unknown(message) }
-            let pause: Duration = RetryPolicy.steps.pause(after: context.attempt, runtime: runtime)
+            let pause: Duration = CallRetry.steps.pause(after: context.attempt, runtime: runtime)
             return .later(.until(runtime.wallTime.advanced(by: pause), because: message))
         }
     }

@@ -33,7 +33,7 @@ enum AnswerEnds: Sendable {
 }
 
 extension Learned<AnswerEnds> {
-    func whole(_ response: ModelResponse, tools: [AnyTool], from baseURL: String, _ retry: RetryPolicy)
+    func whole(_ response: ModelResponse, tools: [AnyTool], from baseURL: String, _ retry: CallRetry)
         -> ModelResponse?
     {
         var ends: AnswerEnds = self[baseURL] ?? .unknown

@@ -13,7 +13,7 @@ struct ModelExchange: Sendable {
     typealias Channel = (client: HTTPClient, runtime: any Runtime, logger: Logger)
 
     let channel: Channel
-    let retry: RetryPolicy
+    let retry: CallRetry
     /// Removed from what the server says.
     let apiKey: APIKey?
     let onRetry: (@Sendable (ModelRetry) -> Void)?

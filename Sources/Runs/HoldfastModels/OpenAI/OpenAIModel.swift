@@ -18,7 +18,7 @@ public struct OpenAIModel: Model {
     public var apiKey: APIKey?
     /// Whether the server streams its answer. Then a stalled server is noticed early, because no data arrives.
     public var streams: Bool
-    public var retry: RetryPolicy
+    public var retry: CallRetry
     /// Sent with every request.
     public var headers: HTTPHeaders
     /// The longest silence of the server, also before its answer begins. A large model on a small machine thinks for
@@ -37,7 +37,7 @@ public struct OpenAIModel: Model {
 
     public init(
         name: String, baseURL: String = defaultBaseURL, apiKey: APIKey? = nil, streams: Bool = true,
-        retry: RetryPolicy = RetryPolicy(), headers: HTTPHeaders = [:], client: HTTPClient = HTTPClient(),
+        retry: CallRetry = CallRetry(), headers: HTTPHeaders = [:], client: HTTPClient = HTTPClient(),
         runtime: any Runtime = LiveRuntime(), logger: Logger = Logger(label: "holdfast.agents.openai")
     ) {
         self.name = name

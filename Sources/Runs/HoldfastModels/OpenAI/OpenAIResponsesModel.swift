@@ -15,7 +15,7 @@ public struct OpenAIResponsesModel: Model {
     public var apiKey: APIKey?
     /// Whether the server streams its answer.
     public var streams = true
-    public var retry = RetryPolicy()
+    public var retry = CallRetry()
     /// Sent with every request.
     public var headers: HTTPHeaders = [:]
     /// The longest silence of the server, see ``OpenAIModel/timeout``.

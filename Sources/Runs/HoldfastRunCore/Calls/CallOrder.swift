@@ -7,7 +7,7 @@ package struct CallOrder: Sendable {
     /// The arguments with their defaults, unless a person gives others.
     package var arguments: JSONValue
     /// How often an attempt with an unknown outcome is repeated, if the effect allows that.
-    package var retry: RetryPolicy
+    package var retry: CallRetry
     /// Why the call cannot be made: its tool does not exist, or its arguments are wrong.
     package var mistake: String?
     /// Whether the order is a question to a person. Then its tool is not called.
@@ -36,7 +36,7 @@ package struct CallOrder: Sendable {
     var conclude: @Sendable (CallReport) -> CallOutcome
 
     package init(
-        tool: AnyTool, arguments: JSONValue, retry: RetryPolicy, mistake: String? = nil,
+        tool: AnyTool, arguments: JSONValue, retry: CallRetry, mistake: String? = nil,
         readers: [String: AnyTool]? = nil, conclude: @escaping @Sendable (CallReport) -> CallOutcome
     ) {
         self.tool = tool

@@ -9,7 +9,7 @@ public struct AgentLimits: Sendable, Hashable {
     /// How many tool calls may run at the same time.
     public var parallelCalls = 8
     /// How a call with an unknown outcome is repeated, if its effect allows that and its tool has no policy.
-    public var retry: RetryPolicy = .steps
+    public var retry: CallRetry = .steps
     /// The attempts of ``retry``. If you set them, no call is tried more often.
     public var attempts: Int {
         get { retry.attempts }

@@ -56,7 +56,7 @@ extension CallTable {
     }
 }
 
-extension RetryPolicy {
+extension CallRetry {
     /// Whether the call is tried until its server answers, as a transaction step is. Any other policy is a schedule
     /// that its author has chosen, and its calls may go to different servers.
     fileprivate var waitsForServer: Bool { self == .within(.seconds(30 * 86_400)) }

@@ -49,7 +49,7 @@ package struct StepOrder: Sendable {
 
     package var tool: AnyTool
     package var arguments: JSONValue
-    package var retry: RetryPolicy
+    package var retry: CallRetry
     /// Whether the step is a question to a person. Then its tool is not called.
     package var isQuestion = false
     /// Set if the step only waits for so long. Then its tool is not called, and its argument is the end of the wait.
@@ -105,7 +105,7 @@ package struct StepOrder: Sendable {
     package var isPassive: Bool { isQuestion || pause != nil || !awaitedEvents.isEmpty || value != nil }
 
     package init(
-        _ tool: AnyTool, _ arguments: JSONValue = .object([:]), retry: RetryPolicy = .steps,
+        _ tool: AnyTool, _ arguments: JSONValue = .object([:]), retry: CallRetry = .steps,
         conclude: @escaping Conclusion = { try $0.value }
     ) {
         self.tool = tool

@@ -36,7 +36,7 @@ public struct AnyTool: Tool {
         set { rules.keyLifetime = newValue }
     }
 
-    public var retry: RetryPolicy? {
+    public var retry: CallRetry? {
         get { rules.retry }
         set { rules.retry = newValue }
     }

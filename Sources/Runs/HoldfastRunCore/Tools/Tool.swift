@@ -10,7 +10,7 @@ public protocol Tool<Arguments>: Sendable {
     associatedtype DeclaredTimeLimit = Duration
     associatedtype DeclaredApproval = ToolApproval
     associatedtype DeclaredKeyLifetime = Duration
-    associatedtype DeclaredRetry = RetryPolicy?
+    associatedtype DeclaredRetry = CallRetry?
     associatedtype DeclaredOnRepeat = RepeatPolicy
     associatedtype DeclaredSharedNames = SharedNames
     associatedtype DeclaredLookUp = LookUp?
@@ -55,7 +55,7 @@ extension Tool {
     public var timeLimit: Duration { .seconds(60) }
     public var approval: ToolApproval { .never }
     public var keyLifetime: Duration { AnyTool.usualKeyLifetime }
-    public var retry: RetryPolicy? { nil }
+    public var retry: CallRetry? { nil }
     public var onRepeat: RepeatPolicy { .allow }
     public var sharedNames: SharedNames { SharedNames() }
     public var lookUp: LookUp? { nil }

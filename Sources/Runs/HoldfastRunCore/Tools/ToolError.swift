@@ -100,14 +100,14 @@ public struct ToolError: Error, Sendable, Hashable, CustomStringConvertible {
         ToolError(message, body: body, outcome: .unknown)
     }
 
-    /// The call may have taken effect, and another attempt would not help. The ``RetryPolicy`` makes none.
+    /// The call may have taken effect, and another attempt would not help. The ``CallRetry`` makes none.
     public static func permanent(_ message: String, body: String? = nil) -> ToolError {
         var error: ToolError = .outcomeUnknown(message, body: body)
         error.cause = .permanent
         return error
     }
 
-    /// The call may have taken effect, and has failed because a service is away. With ``RetryPolicy/steps``, a pure
+    /// The call may have taken effect, and has failed because a service is away. With ``CallRetry/steps``, a pure
     /// step then waits for the service as an idempotent one does.
     public static func outage(_ message: String, body: String? = nil) -> ToolError {
         var error: ToolError = .outcomeUnknown(message, body: body)

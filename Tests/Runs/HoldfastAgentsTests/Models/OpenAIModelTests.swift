@@ -18,7 +18,7 @@ import Testing
     /// Runs `body` with a model whose server answers the tries with `answers`, one after the other.
     private func play(
         streams: Bool = false, runtime: ManualClock = ManualClock(skipping: .seconds(100), randomBits: .max),
-        apiKey: APIKey? = nil, retry: RetryPolicy = RetryPolicy(),
+        apiKey: APIKey? = nil, retry: CallRetry = CallRetry(),
         _ answers: [@Sendable (LocalRequest, LocalResponder) async throws -> Void],
         _ body: @Sendable (OpenAIModel, CallLog) async throws -> Void
     ) async throws {
@@ -188,7 +188,7 @@ import Testing
     func retriesAreBoundedAndJittered(_ status: Int) async throws {
         let runtime = ManualClock(skipping: .seconds(100), randomBits: .max)
         let answers = Array(repeating: Self.sends(status, #"{"error":{"message":"later"}}"#), count: 9)
-        try await play(runtime: runtime, retry: RetryPolicy(attempts: 3, base: .seconds(1)), answers) { model, log in
+        try await play(runtime: runtime, retry: CallRetry(attempts: 3, base: .seconds(1)), answers) { model, log in
             let error = try await failure(model)
             #expect(error == .refused(status: status, message: "later", attempts: 3))
             #expect(log.all.count == 3)
@@ -240,7 +240,7 @@ import Testing
     }
 
     @Test func noChoicesIsAnEmptyAnswer() async throws {
-        let once = RetryPolicy(attempts: 1)
+        let once = CallRetry(attempts: 1)
         try await play(retry: once, [Self.sends(200, #"{"choices":[]}"#)]) { model, _ in
             let error = try await failure(model)
             #expect(error == .emptyAnswer)
@@ -253,7 +253,7 @@ import Testing
 
     @Test func streamsThatBreakAreTypedErrors() async throws {
         let start = #"{"choices":[{"delta":{"content":"He"}}]}"#
-        let once = RetryPolicy(attempts: 1)
+        let once = CallRetry(attempts: 1)
         try await play(streams: true, retry: once, [Self.streams([start])]) { model, _ in
             let error = try await failure(model)
             #expect(error == .endedEarly)

@@ -96,12 +96,12 @@ private struct RuleWords {
         }
     }
 
-    var retry: RetryPolicy? {
+    var retry: CallRetry? {
         get throws(Mistake) {
             // Earlier releases took a number below 1 for 1.
             let attempts: Int? = try integer("attempts").map { max(1, $0) }
             guard let given = try read("retry", "an object", \.object) else {
-                var policy: RetryPolicy = .steps
+                var policy: CallRetry = .steps
                 guard let attempts else { return nil }
                 policy.attempts = attempts
                 return policy
@@ -111,7 +111,7 @@ private struct RuleWords {
                 throw Mistake(description: "retry has no '\(other)', but only \(known.joined(separator: ", "))")
             }
             let words: RuleWords = RuleWords(fields: .object(given))
-            var policy: RetryPolicy = .outlastingRestart
+            var policy: CallRetry = .outlastingRestart
             if let pause = try words.span("pause") {
                 if let other = known.prefix(3).first(where: { words[$0] != nil }) {
                     throw Mistake(description: "a retry with a fixed 'pause' cannot have '\(other)'")

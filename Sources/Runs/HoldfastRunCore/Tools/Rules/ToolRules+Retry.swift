@@ -1,18 +1,18 @@
 package import HoldfastRuntime
 
-extension RetryPolicy {
+extension CallRetry {
     /// The default for steps and tools: three quick tries. A call that is idempotent or fenced is then tried for two
     /// minutes, which outlasts the restart of a service, and so is a pure step after ``ToolError/outage(_:body:)``.
     ///
     /// Other errors of a pure step are often bugs, which should show soon, and each try of an unprotected call may
     /// repeat its effect. A changed copy of this policy does only what its values say.
-    public static let steps: RetryPolicy = {
-        var policy: RetryPolicy = RetryPolicy(attempts: 3, base: .milliseconds(100), longest: .seconds(5))
+    public static let steps: CallRetry = {
+        var policy: CallRetry = CallRetry(attempts: 3, base: .milliseconds(100), longest: .seconds(5))
         policy.followsEffect = true
         return policy
     }()
 
-    static let outlastingRestart: RetryPolicy = .within(.seconds(120))
+    static let outlastingRestart: CallRetry = .within(.seconds(120))
 }
 
 /// An attempt whose outcome is unknown.
@@ -36,11 +36,11 @@ package struct FailedAttempt: Sendable {
 extension ToolRules {
     /// The pause before the next attempt. Nil if none follows.
     /// - Parameter usual: The policy of the agent or the step, for a tool without its own.
-    package func pause(after failure: FailedAttempt, usual: RetryPolicy, runtime: any Runtime) -> Duration? {
+    package func pause(after failure: FailedAttempt, usual: CallRetry, runtime: any Runtime) -> Duration? {
         guard effect.isRepeatable, failure.cause != .permanent else { return nil }
         // A model decides for itself whether to try a pure call again.
         if effect == .pure, failure.isForModel, retry == nil { return nil }
-        var policy: RetryPolicy = retry ?? usual
+        var policy: CallRetry = retry ?? usual
         let waitsForService: Bool = effect == .pure ? failure.cause == .outage : effect.isKeyed
         if policy.followsEffect, waitsForService, failure.number >= policy.attempts { policy = .outlastingRestart }
         return policy.pause(after: failure.number, elapsed: failure.elapsed, runtime: runtime)
@@ -50,7 +50,7 @@ extension ToolRules {
 extension CallOrder {
     /// Whether the attempt that has lost its worker was the last one that the call's own policy allows.
     func isExhausted(byInterruptionOf call: CallTable.Call) -> Bool {
-        let policy: RetryPolicy = tool.rules.retry ?? retry
+        let policy: CallRetry = tool.rules.retry ?? retry
         // A deployment loses workers too, and is no reason to ask a person.
         guard tool.effect != .pure, policy.whenExhausted != .askHuman else { return false }
         return call.failures + call.interruptions + 1 >= policy.attempts

@@ -6,7 +6,7 @@ public struct ToolRules: Sendable {
     /// The names and locks of the shared state that a call uses.
     public var names: SharedNames = SharedNames()
     /// How a call with an unknown outcome is repeated, if its effect allows that. Nil leaves it to the caller.
-    public var retry: RetryPolicy?
+    public var retry: CallRetry?
     /// See ``Tool/keyLifetime``.
     public var keyLifetime: Duration = AnyTool.usualKeyLifetime
     public var onRepeat: RepeatPolicy = .allow

@@ -1,7 +1,7 @@
 package import HoldfastRuntime
 
 /// How often something that failed is tried again, and how long to wait between the tries.
-public struct RetryPolicy: Sendable, Hashable {
+public struct CallRetry: Sendable, Hashable {
     /// What becomes of a call with an effect whose outcome is still unknown after its last attempt.
     public enum Exhaustion: Sendable, Hashable {
         case askHuman
@@ -42,15 +42,15 @@ public struct RetryPolicy: Sendable, Hashable {
     /// Tries again until `totalTime` has passed, 10,000 times at most.
     public static func within(
         _ totalTime: Duration, base: Duration = .milliseconds(100), factor: Double = 2, longest: Duration = .seconds(20)
-    ) -> RetryPolicy {
-        var policy: RetryPolicy = RetryPolicy(attempts: 10_000, base: base, longest: longest)
+    ) -> CallRetry {
+        var policy: CallRetry = CallRetry(attempts: 10_000, base: base, longest: longest)
         (policy.totalTime, policy.factor) = (totalTime, factor)
         return policy
     }
 
     /// Polls: tries again after the same pause until `totalTime` has passed, 10,000 times at most.
-    public static func every(_ pause: Duration, within totalTime: Duration) -> RetryPolicy {
-        var policy: RetryPolicy = .within(totalTime, base: pause, factor: 1, longest: pause)
+    public static func every(_ pause: Duration, within totalTime: Duration) -> CallRetry {
+        var policy: CallRetry = .within(totalTime, base: pause, factor: 1, longest: pause)
         policy.isFixed = true
         return policy
     }

@@ -1,4 +1,0 @@
-import HoldfastAgents
-
-/// In a file that imports HoldfastAgents, and neither HoldfastJobs nor Holdfast.
-let agentsAlone: RetryPolicy = RetryPolicy(attempts: 3)

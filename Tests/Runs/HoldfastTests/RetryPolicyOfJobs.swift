@@ -1,4 +1,0 @@
-import HoldfastJobs
-
-/// In a file that imports HoldfastJobs, and neither HoldfastAgents nor Holdfast.
-let jobsAlone: RetryPolicy = RetryPolicy(maximum: 3)
