@@ -42,6 +42,7 @@ public final class HTTPClient: Sendable {
 
     private func open(_ request: HTTPRequest, acceptsCompression: Bool) async throws(HTTPError) -> HTTPStream {
         let url = try RequestURL(request.url)
+        defer { EffectTrace.pass("an HTTP request") }
         for field in request.headers.fields {
             guard let reason = field.refusal else { continue }
             throw HTTPError(.badHeader(name: field.name, reason: reason), url: url.printable, outcome: .notSent)

@@ -91,6 +91,11 @@ public final class RedisClient: Sendable {
     /// - Throws: ``RedisError``. For an error reply, the code is `server`.
     @discardableResult
     public func send(_ command: RedisCommand) async throws(RedisError) -> RedisReply {
+        defer { EffectTrace.pass("the command \(command.name) of Redis") }
+        return try await sendUntraced(command)
+    }
+
+    private func sendUntraced(_ command: RedisCommand) async throws(RedisError) -> RedisReply {
         try await repeating(isIdempotent: command.isIdempotent) { () throws(RedisError) in try await attempt(command) }
     }
 
@@ -98,6 +103,7 @@ public final class RedisClient: Sendable {
     /// `commands`. The commands share a connection, so the server executes them in order, but not atomically. None is
     /// retried, except that commands which a cluster has turned away are sent again, after the others.
     public func pipeline(_ commands: [RedisCommand]) async throws(RedisError) -> [Result<RedisReply, RedisError>] {
+        defer { EffectTrace.pass("a pipeline of Redis") }
         var outcomes: [Result<RedisReply, RedisError>] = try await attempt(commands)
         guard configuration.partition != nil else { return outcomes }
         let since: Instant = runtime.now
@@ -164,12 +170,13 @@ public final class RedisClient: Sendable {
     public func run(
         _ script: RedisScript, keys: [RedisArgument], arguments: RedisArguments, idempotent: Bool = false
     ) async throws(RedisError) -> RedisReply {
-        try await call(script) { bySource throws(RedisError) in
+        defer { EffectTrace.pass("the script \(script.name) of Redis") }
+        return try await call(script) { bySource throws(RedisError) in
             let command: RedisCommand = RedisCommand(
                 encoded: script.encodeCall(
                     keys: configuration.declaring(keys), arguments: arguments, bySource: bySource),
                 needsDurability: script.needsDurability)
-            return try await send(idempotent ? command.idempotent : command)
+            return try await sendUntraced(idempotent ? command.idempotent : command)
         }
     }
 

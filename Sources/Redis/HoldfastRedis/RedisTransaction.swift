@@ -36,7 +36,8 @@ extension RedisClient {
     ///   since the last one.
     @discardableResult
     public func send(_ transaction: RedisTransaction) async throws(RedisError) -> [RedisReply] {
-        try await repeating(isIdempotent: false) { () throws(RedisError) in try await attempt(transaction) }
+        defer { EffectTrace.pass("a transaction of Redis") }
+        return try await repeating(isIdempotent: false) { () throws(RedisError) in try await attempt(transaction) }
     }
 
     private func attempt(_ transaction: RedisTransaction) async throws(RedisError) -> [RedisReply] {

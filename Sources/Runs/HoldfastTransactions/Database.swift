@@ -1,3 +1,4 @@
+import HoldfastRuntime
 public import HoldfastAgents
 public import HoldfastWorkflows
 import Synchronization
@@ -46,7 +47,8 @@ public final class Database: Sendable {
     /// Makes a plain transaction, such as that of a request's handler which starts a run. It has no idempotency key, is
     /// checked against no reads, and is not repeated. It commits unless `body` throws.
     public func transaction<Value: Sendable>(_ body: (Transaction) async throws -> Value) async throws -> Value {
-        try await connections.open(.writing(nil)) { link in
+        defer { EffectTrace.pass("a transaction of PostgreSQL") }
+        return try await connections.open(.writing(nil)) { link in
             let (result, findings): (Result<Value, any Error>, Transaction.Findings) = await link.transaction().call(
                 body)
             let value: Value = try result.get()

@@ -21,6 +21,14 @@ import Testing
         ApplicationCheck.judge(try history(notes)).first { $0.guarantee == ApplicationCheck.repetition }
     }
 
+    @Test func aJobIsOpaqueUntilAProbeHasLookedIntoIt() throws {
+        let history = try history([
+            serving, ("w1", "working", ["a", "pay", "job", ""]), ("w1", "worked", ["a"]),
+            ("w1", "working", ["b", "mail", "job", ""]), ("w1", "passed", ["b", ["sent"], 7]), ("w1", "worked", ["b"]),
+        ])
+        #expect(WorkLog(history).opaqueJobs == ["pay"])
+    }
+
     @Test func aFailedCheckTellsTheStoryOfTheJobThatItNames() throws {
         let history = try history([
             serving, ("w1", "working", ["a", "pay", "job", "'order-1'"]),

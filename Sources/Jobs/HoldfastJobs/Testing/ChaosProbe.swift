@@ -1,11 +1,15 @@
 import Foundation
 import HoldfastRuntime
+import Synchronization
 
-/// Records the jobs and steps that a worker executes in a chaos run, and stops the worker after one of them if the run
-/// aims a fault there. `AimOrders` describes the files, and `HistoryFunction` the records.
+/// Records the jobs and steps that a worker executes in a chaos run, and stops the worker at a place where the run
+/// aims a fault. `AimOrders` describes the files, and `HistoryFunction` the records.
 package struct ChaosProbe: Sendable {
     /// Nil unless a chaos run has started this process as a worker.
     package static let current: ChaosProbe? = ChaosProbe()
+
+    /// Further effects of one kind are taken for a loop, and share the last place.
+    private static let mostAlike: Int = 3
 
     private let run: String
     private let worker: String
@@ -37,9 +41,33 @@ package struct ChaosProbe: Sendable {
         record("working", [id, Self.general(function), "step", run] + (isRepeatable ? [] : ["it is unprotected"]))
     }
 
+    /// Executes a job's function with a place after each effect that `EffectTrace` tells of.
+    func tracing<Value>(_ id: String, function: String, _ body: () async throws -> Value) async rethrows -> Value {
+        let passed: Mutex<[String: Int]> = Mutex([:])
+        @Sendable func place(_ effect: String, _ count: Int) -> String {
+            "the place after \(effect)\(count > 1 ? " (number \(count))" : "") in \(Self.general(function))"
+        }
+        defer {
+            let places: [String] = passed.withLock { $0.flatMap { effect, all in (1...all).map { place(effect, $0) } } }
+            if !places.isEmpty { record("passed", [id, places.sorted(), Int(getpid())]) }
+        }
+        let observer: @Sendable (String) -> Void = { effect in
+            let count: Int = passed.withLock { counts in
+                counts[effect] = min(counts[effect, default: 0] + 1, Self.mostAlike)
+                return counts[effect, default: 0]
+            }
+            obey(id, at: place(effect, count))
+        }
+        return try await EffectTrace.$observer.withValue(observer) { try await body() }
+    }
+
     /// The work is done, and its outcome is not recorded yet.
     package func end(_ id: String, function: String) {
-        let place = "the end of \(Self.general(function))"
+        obey(id, at: "the end of \(Self.general(function))")
+        record("worked", [id])
+    }
+
+    private func obey(_ id: String, at place: String) {
         let orders = (try? FileManager.default.contentsOfDirectory(atPath: "\(run)/orders/aims")) ?? []
         for order in orders where entries(of: "aims/\(order)").contains(place) && !entries(of: "spared").contains(id) {
             guard unlink("\(run)/orders/aims/\(order)") == 0 else { continue }
@@ -47,7 +75,6 @@ package struct ChaosProbe: Sendable {
             raise(SIGSTOP)
             break
         }
-        record("worked", [id])
     }
 
     /// A loop may name its steps `page-1`, `page-2` and so on, or by ids. They count as one function, `page-N`.

@@ -48,7 +48,13 @@ extension Worker {
             probe?.beginJob(execution.job.text, function: function, payload: payload)
             let result: Result<[UInt8]?, any Error>
             do {
-                result = .success(try await traced(execution, function) { try await body(payload, context) })
+                result = .success(
+                    try await traced(execution, function) {
+                        guard let probe else { return try await body(payload, context) }
+                        return try await probe.tracing(execution.job.text, function: function) {
+                            try await body(payload, context)
+                        }
+                    })
             } catch {
                 result = .failure(error)
             }

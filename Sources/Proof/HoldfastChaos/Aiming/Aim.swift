@@ -3,7 +3,7 @@ package import HoldfastHistory
 /// The places that one kind of fault must test.
 package struct Aim: Sendable, Hashable {
     let isKill: Bool
-    private let isAtEndOfJobs: Bool
+    let isAtEndOfJobs: Bool
 
     /// - Parameter isAtEndOfJobs: Whether the fault may only fall between the work of a job and its record.
     package init(isKill: Bool, isAtEndOfJobs: Bool = false) {

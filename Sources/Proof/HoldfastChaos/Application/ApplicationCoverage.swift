@@ -31,6 +31,12 @@ struct ApplicationCoverage {
                 tested: places.count - open.count,
                 untested: open.map { "a \(isKill ? "kill" : "pause") at \($0.name)" }.sorted())
         }
+        if aims.contains(where: { !$0.isAtEndOfJobs }) {
+            checklist.add(
+                untested: log.opaqueJobs.sorted().map {
+                    "the inside of \($0), where chaos has seen no effect: call chaosPoint after each one"
+                })
+        }
         return checklist.tested == 0 && checklist.untested.isEmpty ? nil : checklist
     }
 

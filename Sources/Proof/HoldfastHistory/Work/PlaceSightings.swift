@@ -26,6 +26,9 @@ struct PlaceSightings: Sendable {
 
     var all: Set<WorkPlace> { Set(places.keys) }
 
+    /// Whether a probe has looked into an execution of this function.
+    func hasSeenInside(of function: String) -> Bool { functions[function] != nil }
+
     var usual: Set<WorkPlace> {
         Set(places.filter { $0.key.isEnd || $0.value == functions[$0.key.function] ?? .cold }.keys)
     }

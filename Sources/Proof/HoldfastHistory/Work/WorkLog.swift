@@ -49,6 +49,11 @@ package struct WorkLog: Sendable {
     /// The places that executions have passed only at a start, or after a server's fault.
     package var unusualPlaces: Set<WorkPlace> { sightings.all.subtracting(places) }
 
+    /// The functions of jobs in which no probe has seen anything, so that only their ends are places.
+    package var opaqueJobs: Set<String> {
+        Set(executions.filter { $0.isJob && !sightings.hasSeenInside(of: $0.function) }.map(\.function))
+    }
+
     package func executions(of id: String) -> [WorkExecution] { (byID[id] ?? []).map { executions[$0] } }
 
     /// The later executions of the same job or step.

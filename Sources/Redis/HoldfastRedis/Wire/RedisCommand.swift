@@ -38,6 +38,12 @@ public struct RedisCommand: Sendable, Hashable {
         self.needsDurability = needsDurability
     }
 
+    /// It follows the number of the parts and its own length.
+    var name: String {
+        let lines: [ArraySlice<UInt8>] = encoded.split(separator: UInt8(ascii: "\n"), maxSplits: 3)
+        return String(decoding: lines[2].dropLast(), as: UTF8.self)
+    }
+
     /// The same command, marked as safe to repeat.
     public var idempotent: RedisCommand {
         var copy = self
