@@ -16,7 +16,7 @@ extension StepDriver {
         if executor.state.undoing == nil {
             try await executor.abandonWaits(source.orders, because: end.reason, sparingRuns: false)
         }
-        let finished: [(place: CallPlace, call: ToolCall, result: JSONValue)] = executor.state.undoable
+        let finished: [UndoableStep] = executor.state.undoable
         end.hasUndone = true
         guard !finished.isEmpty else {
             noteUncertainSteps(&end)
@@ -24,9 +24,11 @@ extension StepDriver {
         }
         let first: Int = executor.state.firstUndo
         for (number, step) in finished.enumerated() {
-            let order: StepOrder = source.undos[step.place]?(step.result) ?? Self.missingUndo(of: step.call)
+            var order: StepOrder = source.undos[step.place]?(step.result) ?? Self.missingUndo(of: step.call)
+            order.arguments = step.changedArguments ?? order.arguments
             if first + number == executor.state.calls.steps.count {
-                var call: ToolCall = ToolCall(id: "", tool: order.tool.name, arguments: step.call.arguments)
+                var call: ToolCall = ToolCall(
+                    id: "", tool: order.tool.name, arguments: step.changedArguments?.text ?? step.call.arguments)
                 call.undoneFor = number == 0 ? end : nil
                 closeQuestions()
                 executor.record(.planned([call]))

@@ -66,6 +66,7 @@ extension CallTable.Call {
             call.conflict = earlier.conflict
             call.nameValues = earlier.nameValues
             call.effect = earlier.effect
+            call.edited = earlier.edited
             call.awaitedRun = earlier.awaitedRun
             call.isDeclined = earlier.isDeclined
             if case .approved(let failure) = earlier.state(isOver: true) { call.failureDespiteApproval = failure }

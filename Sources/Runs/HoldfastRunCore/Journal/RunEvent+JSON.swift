@@ -261,6 +261,7 @@ extension CallTable.Call {
     var json: JSONValue {
         guard case .object(var members) = wanted.json else { return .null }
         members["conflict"] = refusal?.json
+        members["edited"] = edited
         members["child"] = awaitedRun.map(JSONValue.string)
         members["setAside"] = setAside.map { $0 == .reusable ? "reusable" : "discarded" }
         guard let outcome else { return .object(members) }
@@ -271,6 +272,7 @@ extension CallTable.Call {
     init(_ reader: RunReader) throws(RunError) {
         self.init(wanted: try reader.call(), stage: .ended(try CallOutcome(reader)))
         details = CallDetails(stored: reader.json)
+        edited = reader.json["edited"]
         awaitedRun = reader.json["child"]?.string
         conflict = reader.json["conflict"].map(Conflict.init)
         setAside = reader.json["setAside"].map { $0 == "reusable" ? .reusable : .discarded }

@@ -131,7 +131,9 @@ extension CallTable.Call {
     package var copy: Self {
         var wanted: ToolCall = wanted
         wanted.isUndoable = false
-        return Self(wanted: wanted, stage: stage, conflict: refusal, details: details, setAside: setAside)
+        var copy = Self(wanted: wanted, stage: stage, conflict: refusal, details: details, setAside: setAside)
+        copy.edited = edited
+        return copy
     }
 }
 

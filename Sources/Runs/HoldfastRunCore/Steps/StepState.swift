@@ -142,17 +142,12 @@ package struct StepState: RunProjection {
     /// The position of the first undo. The steps that clean up come before it.
     package var firstUndo: Int { forward.count + calls.steps[forward.count...].prefix { $0[0].wanted.isCleanup }.count }
 
-    /// The steps that must be undone, the last one first. One whose outcome is unknown has the result null.
-    package var undoable: [(place: CallPlace, call: ToolCall, result: JSONValue)] {
-        var found: [(place: CallPlace, call: ToolCall, result: JSONValue)] = []
+    /// The steps that must be undone, the last one first.
+    package var undoable: [UndoableStep] {
+        var found: [UndoableStep] = []
         for (position, calls) in forward.enumerated() {
-            for (index, call) in calls.enumerated() where call.wanted.isUndoable && call.setAside == nil {
-                let place: CallPlace = CallPlace(step: position + 1, index: index)
-                if case .succeeded(let result)? = call.outcome {
-                    found.append((place, call.wanted, result))
-                } else if call.wanted.isUndoneInDoubt, call.mayHaveTakenEffect {
-                    found.append((place, call.wanted, .null))
-                }
+            for (index, call) in calls.enumerated() {
+                if let step = UndoableStep(call, at: CallPlace(step: position + 1, index: index)) { found.append(step) }
             }
         }
         return found.reversed()

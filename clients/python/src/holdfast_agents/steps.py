@@ -65,6 +65,8 @@ class Step(Generic[T]):
     """Such an undo gets the result as a text, in which the journal of the child has it."""
     _undone_result: Any = None
     """In an operator's undo, the result of the effect."""
+    _undone: Step | None = None
+    """In a workflow's own undo, the step that it takes back."""
     _undo_of_tool: Callable[..., Any] | None = None
     _rules: CallRules = NO_RULES
     _fields: Mapping[str, Any] = {}
@@ -189,13 +191,15 @@ class Step(Generic[T]):
             return self
         return self.options(undo=self._undo_of_tool)
 
-    def _undo(self) -> Step:
-        """The step that undoes this one. It gets the same arguments."""
+    def _undo(self, recorded: Any = None) -> Step:
+        """The step that undoes this one. It gets the same arguments: for a framework's tool, the `recorded` ones."""
         undo, args, keywords = self._options["undo"], list(self._args), self._kwargs
-        if undo is self._undo_of_tool and not (declared := self._rules._tool._declared_undo).is_open:
-            args, keywords = declared.arguments(self._named(with_defaults=True), is_json=False)
+        if recorded is not None:
+            args, keywords = self._rules._tool._declared_undo.arguments(recorded)
+        elif undo is self._undo_of_tool and not (self._wrap_found or self._rules._tool._declared_undo.is_open):
+            args, keywords = self._rules._tool._declared_undo.arguments(self._named(with_defaults=True), is_json=False)
         step = Step(undo, *args, **keywords)
-        step._is_undo = True
+        step._is_undo, step._undone = True, self
         return step.options(name=f"undo {self.name}", arguments=self._options.get("arguments"))
 
     def _identified(self, identities: Identities) -> Step[T]:
@@ -216,7 +220,8 @@ class Step(Generic[T]):
     def _describe(self) -> dict[str, Any]:
         options, name, has_rules = self._options, self.name, self._rules.is_guarded
         # A new parameter with a default must not change the steps of runs that wait, unless a rule may need it.
-        named = self._named(with_defaults=has_rules)
+        # The undo of a framework's tool gets its arguments from the journal, when it is made.
+        named = {} if self._undone and self._undone._wrap_found else self._named(with_defaults=has_rules)
         arguments = to_json(options.get("arguments", named), f"the arguments of {name}", lenient=True)
         if has_rules and "arguments" not in options:
             self._rules.check_arguments(name, arguments)
@@ -306,6 +311,8 @@ class Step(Generic[T]):
 
     def _edited(self, asked: Any, arguments: Any) -> Step:
         """The step with the arguments that a person has changed."""
+        if (undone := self._undone) is not None:
+            return undone._undo(arguments) if undone._wrap_found else undone._edited(asked, arguments)._undo()
         if "arguments" in self._options or (bound := self._bound()) is None:
             return self
         known = hints(self._function)

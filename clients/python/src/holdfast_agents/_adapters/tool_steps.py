@@ -121,6 +121,7 @@ class ToolStep:
     def _step(self, run: hf.Run, call: Callable[[], Any]) -> hf.Step:
         step = hf.Step(call).options(name=self.name, key=self.key, arguments=self.arguments)
         step._rules, step._wrap_found = self.rules, _found
+        step._undo_of_tool = self.rules._tool and self.rules._tool.undo
         if self.rules.shares_state or self.rules.effect != "pure" and _strict_reads.can_repeat():
             step = self._with_names(step)
             if _strict_reads.can_repeat() and (cohorts := Cohorts.of(run).note_call(self.shared.author.path, self.key)):

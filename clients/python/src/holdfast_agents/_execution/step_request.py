@@ -192,7 +192,7 @@ class StepRequest:
                 answer = await step._look_up(call, blocks)
             else:
                 run_hooks("before", call)
-                edited = step._edited(asked, arguments) if "arguments" in event else step
+                edited = step._edited(asked, arguments) if "arguments" in event or step._undone else step
                 # The code has other objects than a call whose arguments a person has changed.
                 if edited is self._step and not step._is_undo:
                     watched = self._watched = self._watched or WatchedArguments(step)
