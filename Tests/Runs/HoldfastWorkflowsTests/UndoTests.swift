@@ -45,7 +45,7 @@ import Testing
     }
 
     @Test(arguments: [true, false])
-    func aCompletedChildIsUndoneOrListed(hasUndo: Bool) async throws {
+    func aCompletedChildIsUndoneOnce(hasUndo: Bool) async throws {
         try await TestCluster.with { cluster in
             let flight = Workflow("flight") { (run, _: String) in try await run.all([booking("seat")]) }
             let trip = Workflow("trip") { (run, _: String) in
@@ -64,8 +64,8 @@ import Testing
             }
             let states = try await cluster.runs.effects.list(EffectFilter(EffectScope(tool: "seat"))).effects.map(
                 \.state)
-            #expect(try await cluster.runs.end(of: "r")?.notUndone == (hasUndo ? [] : ["seat"]))
-            #expect(log.all == (hasUndo ? [#"["SEAT"]"#] : []) && states == [hasUndo ? .undone : .done])
+            #expect(try await cluster.runs.end(of: "r")?.notUndone == [])
+            #expect(log.all.count == 1 && (log.all == [#"["SEAT"]"#]) == hasUndo && states == [.undone])
         }
     }
 

@@ -31,16 +31,66 @@ class Trips:
         return handle
 
 
-def test_the_booking_of_a_completed_child_is_listed_until_an_operator_undoes_it(client, controls, name):
+@pytest.mark.parametrize("has_operator_undone", [False, True])
+def test_the_booking_of_a_completed_child_is_undone_once(controls, name, has_operator_undone):
     trips = Trips(name)
     with worker(trips.trip, trips.flight):
-        (handle := trips.until_booked(context={"customer": name})).send("hotel", False)
-        (work,) = (end := handle.wait(PATIENCE)).unfinished
-        assert (trips.books, end.not_undone, work.kind) == (["12A"], [name], "undo")
-        with pytest.raises(hf.WrongState, match="unfinished work"):
-            client.erase(context={"customer": name})
-        controls.undo(controls.plan_undo([work.effect])).result(PATIENCE)
-    assert (trips.books, client.info(handle.id).unfinished) == ([], [])
+        handle = trips.until_booked()
+        if has_operator_undone:
+            controls.undo(controls.plan_undo(tool=name)).result(PATIENCE)
+        handle.send("hotel", False)
+        assert (handle.wait(PATIENCE).unfinished, trips.books) == ([], [])
+    assert [effect.state for effect in controls.list(tool=name).effects] == ["undone"]
+
+
+@pytest.mark.parametrize("has_completed", [False, True])
+def test_a_failed_undo_in_a_child_stops_the_earlier_ones_until_the_run_is_resumed(client, name, has_completed):
+    log = []
+
+    def unbook():
+        log.append("refused" if "refused" not in log else "unbooked")
+        if log[-1] == "refused":
+            raise hf.Refused("the airline is closed")
+
+    def book(run):
+        run.step(lambda: log.append("booked"), name="book", undo=unbook)
+        has_completed or run.receive("seat")
+
+    def travel(run):
+        run.step(lambda: log.append("paid"), name="pay", undo=lambda: log.append("refunded"))
+        run.child(flight)
+        run.receive("hotel")
+
+    with worker(trip := hf.Workflow(travel, name=name), flight := hf.Workflow(book, name=f"{name}-flight")):
+        handle = trip.start()
+        eventually(lambda: "hotel" in str(client.journal(handle.id)[-1]) if has_completed else "booked" in log)
+        handle.cancel()
+        assert (handle.wait(PATIENCE).not_undone, log) == (["pay"], ["paid", "booked", "refused"])
+        client.resume(handle.id)
+        assert (handle.wait(PATIENCE).unfinished, log[3:]) == ([], ["unbooked", "refunded"])
+
+
+@pytest.mark.parametrize("is_forked", [False, True])
+def test_an_undo_gets_the_arguments_that_an_approver_has_changed(client, name, is_forked):
+    books = []
+
+    def refund(account: str, amount: int):
+        books.append((account, -amount))
+
+    def charge(account: str, cents: int):
+        books.append((account, cents))
+
+    def order(run):
+        run.step(charge, "ann", 900, approve=True, undo=refund)
+        run.receive("shipped")
+
+    with worker(workflow := hf.Workflow(order, name=name)):
+        until_waiting(handle := workflow.start())
+        client.approve(*client.questions(handle.id), {"account": "bob", "cents": 500})
+        eventually(lambda: "shipped" in str(client.journal(handle.id)[-1]))
+        (handle := client.fork(handle, at=1) if is_forked else handle).cancel()
+        handle.wait(PATIENCE)
+    assert books == [("bob", 500), ("bob", -500)]
 
 
 @pytest.mark.parametrize("end", [lambda handle: handle.send("hotel", False), hf.RunHandle.cancel])
@@ -61,7 +111,7 @@ def test_a_workflow_still_gets_its_own_keyword_undo(name):
         assert parent.start().result(PATIENCE) == [True, None]
 
 
-def test_a_caller_gets_its_own_exception_although_the_step_of_a_child_stays(controls, name, caplog):
+def test_a_caller_gets_its_own_exception_and_undoes_its_child_without_a_worker(controls, name):
     trips = Trips(name)
 
     def trip(run):
@@ -70,7 +120,7 @@ def test_a_caller_gets_its_own_exception_although_the_step_of_a_child_stays(cont
 
     with pytest.raises(hf.Refused):
         hf.run_sync(name, trip, id=name)
-    assert f"{name} of its children is not undone" in caplog.text
+    assert trips.books == [] and [effect.state for effect in controls.list(tool=name).effects] == ["undone"]
 
 
 def test_a_fork_ends_its_original_which_lists_what_the_fork_has_not_kept(client, controls, name):
@@ -85,7 +135,7 @@ def test_a_fork_ends_its_original_which_lists_what_the_fork_has_not_kept(client,
         assert not original.cancel()
         fork.send("hotel", False)
         fork.wait(PATIENCE)
-    assert trips.books == ["12A", "12A"], "the fork has paid the original's payment back"
+    assert trips.books == ["12A"], "only the original's booking stays"
 
 
 @pytest.mark.parametrize("answer", ["none", "approved"])

@@ -102,6 +102,7 @@ import HoldfastWorkflows
 // - A step with `counts_rows` is a transaction. If its attempt has `count_rows`, execute that statement before and
 //   after the function, and send both results as `rows` with `call.check`. If the reply is a text, roll back and
 //   refuse with it. If your code makes a result of a rollback, put `"rolled_back": true` into the answer's `type`.
+// - A step with `executes` and `continues` can get a further attempt with `undo`, so that its child undoes its steps.
 // - A step with `undo_name` can be undone by an operator. Serve the workflow `holdfast.undo/NAME`. Its input has the
 //   effect's `arguments`, `result` and written `names`, and its one step must write those names.
 
@@ -162,6 +163,14 @@ struct StepContext: Sendable {
             let child: AnyTool = try child(name, step, for: request)
             order = StepOrder(child, try child.parameters.checked(arguments))
             order.executesChild = step.flag("executes")
+            if step.flag("continues") {
+                order.continueChild = { context in
+                    let call: Peer.Call = Peer.Call(context: context, arguments: arguments, effect: .idempotent)
+                    let fields = context.fields(token: token).merging(["undo": .integer(request)]) { $1 }
+                    // Only the child's own end says how it went.
+                    _ = try? await peer.attempt(for: openRequest(context.place) ?? request, fields, call)
+                }
+            }
         default: throw BridgeError(.invalid, "this holdfast does not know steps of the kind \(kind.excerpt)")
         }
         if step["name_function"] != nil { order.tool.rules.names.given.function = nameFunction { _ in (request, [:]) } }

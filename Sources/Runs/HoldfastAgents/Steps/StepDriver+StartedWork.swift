@@ -22,17 +22,23 @@ extension StepDriver {
                 try await runs.cancel(run, reason: "the step that has started it is undone", by: executor.run)
             }
             guard let awaited = started.toCancel.first else { return false }
-            let undo = executor.state.calls.place(0)
             let reason = "the run \(awaited), which the step has started, must end before the undo"
-            let marks = try await executor.store.follow(run: awaited, for: executor.run)
-            let now = executor.runtime.wallTime
-            executor.record(.blocked(undo, Blockage(reason: reason, run: nil, until: now)), marks: marks)
-            try await executor.commit()
-            let event = RunEvent.waiting("the run \(awaited)", isOutage: false)
-            if try await executor.suspend(event, until: now.advanced(by: Self.longestWait), after: wakes) {
-                return true
-            }
+            if try await wait(forEndOf: awaited, because: reason, after: wakes) { return true }
         }
+    }
+
+    /// Lets the run wait before its open undo.
+    /// - Returns: false if the run was woken meanwhile, and goes on.
+    mutating func wait(forEndOf awaited: String, because reason: String, after wakes: Int) async throws(RunError)
+        -> Bool
+    {
+        let marks = try await executor.store.follow(run: awaited, for: executor.run)
+        let now = executor.runtime.wallTime
+        let blockage = Blockage(reason: reason, run: nil, until: now)
+        executor.record(.blocked(executor.state.calls.place(0), blockage), marks: marks)
+        try await executor.commit()
+        let event = RunEvent.waiting("the run \(awaited)", isOutage: false)
+        return try await executor.suspend(event, until: now.advanced(by: Self.longestWait), after: wakes)
     }
 
     /// The remaining work of a step that has been undone. The effects of its child count as undone from now on.

@@ -16,34 +16,29 @@ extension StepDriver {
         if executor.state.undoing == nil {
             try await executor.abandonWaits(source.orders, because: end.reason, sparingRuns: false)
         }
-        let finished: [UndoableStep] = executor.state.undoable
         end.hasUndone = true
-        guard !finished.isEmpty else {
-            noteUncertainSteps(&end)
-            return nil
-        }
-        let first: Int = executor.state.firstUndo
-        for (number, step) in finished.enumerated() {
-            var order: StepOrder = source.undos[step.place]?(step.result) ?? Self.missingUndo(of: step.call)
-            order.arguments = step.changedArguments ?? order.arguments
-            if first + number == executor.state.calls.steps.count {
-                var call: ToolCall = ToolCall(
-                    id: "", tool: order.tool.name, arguments: step.changedArguments?.text ?? step.call.arguments)
-                call.undoneFor = number == 0 ? end : nil
-                closeQuestions()
-                executor.record(.planned([call]))
+        let steps = Dictionary(uniqueKeysWithValues: executor.state.undoable.map { ($0.place, $0) })
+        let places: [CallPlace] = Set(stepsWithChildren).union(steps.keys).sorted(by: >)
+        let positions: [CallPlace: Int] = executor.state.undoPositions
+        let reached: CallPlace? = positions.keys.min()
+        var undone: [CallPlace] = []
+        for (number, place) in places.enumerated() {
+            if positions[place] == nil {
+                if steps[place] == nil {
+                    guard reached.map({ place < $0 }) ?? true, try await mustTakeBack(childAt: place) else { continue }
+                }
+                planUndo(of: place, steps[place], for: undone.isEmpty ? end : nil)
             }
-            if executor.state.calls.steps[first + number][0].outcome == nil {
-                if try await stopWork(startedAt: step.place) { return .waiting }
-                source.orders = [order.order(for: executor.state.calls[0].wanted)]
-                source.orders[0].undoneStep = executor.state.calls[step.place].reusedPlace ?? step.place
-                var calls: FixedCalls<StepState> = FixedCalls(orders: source.orders, width: 1)
-                if case .left(let exit) = try await executor.execute(&calls) { return exit }
+            let position: Int = positions[place] ?? executor.state.calls.steps.count - 1
+            if executor.state.calls.steps[position][0].outcome == nil,
+                let exit = try await makeUndo(of: place, steps[place])
+            {
+                return exit
             }
-            switch executor.state.calls.steps[first + number][0].outcome {
+            switch executor.state.calls.steps[position][0].outcome {
             case .failed(let message)?, .unknown(let message)?:
-                let names: String = finished[number...].map(\.call.tool).joined(separator: ", ")
-                let failure: String = "Not undone: \(names). Resume the run to try again. The undo failed: \(message)"
+                let rest: [CallPlace] = [place] + places[(number + 1)...].filter { steps[$0] != nil }
+                let failure = "Not undone: \(names(of: rest)). Resume the run to try again. The undo failed: \(message)"
                 let cause = end
                 end = RunEnd(.failed, reason: "\(end.reason)\n\(failure)")
                 end.hasUndone = true
@@ -52,17 +47,72 @@ extension StepDriver {
                     end.isDecided = cause.isDecisionForOthers
                     end.errorTypes = cause.errorTypes
                 }
-                for step in finished[..<number] { end.unfinished += try await remainingWork(startedAt: step.place) }
+                for place in undone where steps[place] != nil {
+                    end.unfinished += try await remainingWork(startedAt: place)
+                }
                 return nil
-            case .succeeded?, nil: break
+            case .succeeded?, nil: undone.append(place)
             }
         }
-        end.reason += "\nUndone: \(finished.map(\.call.tool).joined(separator: ", "))."
+        if !undone.isEmpty { end.reason += "\nUndone: \(names(of: undone))." }
         noteUncertainSteps(&end)
-        for step in finished {
-            end.unfinished += try await remainingWork(startedAt: step.place)
-        }
+        for place in undone where steps[place] != nil { end.unfinished += try await remainingWork(startedAt: place) }
         return nil
+    }
+
+    private func names(of places: [CallPlace]) -> String {
+        places.map { executor.state.calls[$0].wanted.tool }.joined(separator: ", ")
+    }
+
+    /// - Parameters:
+    ///   - step: Nil if the step's child is taken back.
+    ///   - end: Why the run ends, if this is its first undo.
+    private mutating func planUndo(of place: CallPlace, _ step: UndoableStep?, for end: RunEnd?) {
+        let made: ToolCall = executor.state.calls[place].wanted
+        var call: ToolCall = ToolCall(
+            id: "", tool: step.map { undoOrder(of: $0).tool.name } ?? "undo \(made.tool)",
+            arguments: step?.changedArguments?.text ?? made.arguments)
+        call.undoneFor = end
+        call.takenBack = step == nil ? place : nil
+        closeQuestions()
+        executor.record(.planned([call]))
+    }
+
+    private mutating func makeUndo(of place: CallPlace, _ step: UndoableStep?) async throws(RunError) -> RunExit? {
+        let undoneStep: CallPlace = executor.state.calls[place].reusedPlace ?? place
+        var order: StepOrder?
+        if let step {
+            order = try await standInForOperator(at: undoneStep)
+            if order == nil, try await !stopWork(startedAt: place) { order = undoOrder(of: step) }
+        } else {
+            order = try await takeBack(childAt: place)
+        }
+        guard let order else { return .waiting }
+        source.orders = [order.order(for: executor.state.calls[0].wanted)]
+        source.orders[0].undoneStep = undoneStep
+        var calls: FixedCalls<StepState> = FixedCalls(orders: source.orders, width: 1)
+        if case .left(let exit) = try await executor.execute(&calls) { return exit }
+        return nil
+    }
+
+    private func undoOrder(of step: UndoableStep) -> StepOrder {
+        var order: StepOrder = source.undos[step.place]?(step.result) ?? Self.missingUndo(of: step.call)
+        order.arguments = step.changedArguments ?? order.arguments
+        return order
+    }
+
+    /// While a child had completed, an operator could undo its steps. Those must not be undone again.
+    private func standInForOperator(at place: CallPlace) async throws(RunError) -> StepOrder? {
+        guard executor.state.request?.parent != nil, try await executor.store.record(of: run)?.undos.isEmpty == false,
+            let effect = try await runs.effects.withUndos(in: run).first(where: { $0.place == place }),
+            effect.undoMark != .failed
+        else { return nil }
+        let name: String = executor.state.calls[0].wanted.tool
+        return StepOrder(
+            AnyTool(name: name, description: name, effect: .pure) { _, _ in
+                if effect.state == .undone { return .null }
+                throw ToolError.refused("an operator has begun to undo it in the run \(effect.undoRun)")
+            })
     }
 
     private func noteUncertainSteps(_ end: inout RunEnd) {

@@ -18,6 +18,8 @@ struct StepSource: CallSource {
     private(set) var purity: [String: Bool] = [:]
     /// Makes the steps that undo those at these places.
     var undos: [CallPlace: @Sendable (JSONValue) -> StepOrder] = [:]
+    /// See ``StepOrder/continueChild``.
+    private(set) var childHosts: [CallPlace: @Sendable (ToolContext) async -> Void] = [:]
     private(set) var hasAnswers: Bool = false
     /// The position of ``orders``, and the indexes of its pauses that may be open.
     private var position: Int = 0
@@ -33,6 +35,7 @@ struct StepSource: CallSource {
     mutating func adopt(_ order: StepOrder, at place: CallPlace, _ executor: inout CallExecutor<StepState>) {
         purity[order.tool.name] = order.tool.effect == .pure && purity[order.tool.name] != false
         undos[place] = order.undo
+        childHosts[place] = order.continueChild
         if order.tool.rules.isRead {
             let read = executor.state.calls[executor.state.calls[place].reusedPlace ?? place]
             executor.remember(reading: order.order(for: read.wanted), read)

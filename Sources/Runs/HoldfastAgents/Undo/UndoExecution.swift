@@ -102,12 +102,23 @@ extension Effects {
             throw ToolError.refused("its run was deleted or has changed since the dry run")
         }
         if let remainder = try await account(startedBy: effect).remainder { throw ToolError.refused(remainder) }
+        if effect.undoMark != .begun {
+            // A run that is taken back reads this mark after it has begun to undo, so one of the two sees the other.
+            try await mark(effect.place, of: effect.run, as: .claimed)
+            if let undoer = try await account(of: effect.run)?.effects.first(where: { $0.id == effect.id })?.undoer,
+                undoer.run == effect.run
+            {
+                try await mark(effect.place, of: effect.run, as: .failed)
+                throw ToolError.refused("its run undoes it")
+            }
+        }
         // The run of another plan may be quicker in each of these two calls.
         var isNew = false
         do { isNew = try await runs.start(request, id: effect.undoRun, by: by).isNew } catch {
             guard case .otherRequest = error else { throw error }
         }
         guard let known = try await runs.info(effect.undoRun), known.agent == request.agent else {
+            try await mark(effect.place, of: effect.run, as: .failed)
             throw ToolError.refused("another run has the id of its undo: delete \(effect.undoRun), and undo it again")
         }
         try await mark(effect.place, of: effect.run, as: .begun)

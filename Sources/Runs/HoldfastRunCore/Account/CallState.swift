@@ -55,6 +55,12 @@ extension CallTable.Call {
     /// Whether the call has only started a run, which has an account of its own.
     package var isOfChild: Bool { awaitedRun != nil && effect == nil }
 
+    /// The id that this step has drawn for a run which the workflow's code executes itself, and which is no child.
+    package var namedRun: String? {
+        guard wanted.tool == "run.id", case .succeeded(let id)? = outcome else { return nil }
+        return id.string
+    }
+
     private func unmade(_ failure: String?) -> CallState {
         let isOwed = (isApproved || failureDespiteApproval != nil) && !isDeclined
         return isOwed ? .approved(failure: isApproved ? failure : failureDespiteApproval) : .notMade

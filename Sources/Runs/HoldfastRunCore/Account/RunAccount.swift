@@ -14,6 +14,8 @@ package struct RunAccount: Sendable {
     package private(set) var pendingApprovedTools: [String] = []
     /// Whether the run undoes its steps, or has done so.
     package let isUndoing: Bool
+    /// Whether it is the run of an agent, which undoes nothing by itself.
+    package let isOfAgent: Bool
     /// The places of the effects' steps, by the ids of the effects.
     private var places: [String: CallPlace] = [:]
     private let steps: StepState
@@ -26,6 +28,7 @@ package struct RunAccount: Sendable {
         end = if case .finished(let end)? = entries.last?.event { end } else { nil }
         steps = entries.runKind?.isCode == true ? StepState(replaying: entries) : StepState(callsOfAgent: entries)
         isUndoing = steps.undoing != nil
+        isOfAgent = entries.runKind?.isCode != true || entries.runKind?.framework != nil
         pendingApprovedTools = steps.calls.current.filter { $0.outcome == nil && $0.isApproved }.map(\.wanted.tool)
         let approvers = Self.approvers(in: entries)
         for entry in steps.account(isOver: end != nil).reversed() {
@@ -42,6 +45,11 @@ package struct RunAccount: Sendable {
     }
 
     package var isCancelled: Bool { steps.calls.cancellation != nil || steps.undoing?.end.status == .cancelled }
+
+    package var undoProgress: UndoProgress { steps.undoProgress }
+
+    /// Whether the run has steps that it has yet to undo if it is taken back.
+    var hasOpenUndos: Bool { undoProgress == .unfinished || undoProgress == .notBegun && !steps.undoable.isEmpty }
 
     /// The names of the steps that a cancellation would undo.
     package var stepsToUndo: [String] { steps.undoable.map(\.call.tool) }

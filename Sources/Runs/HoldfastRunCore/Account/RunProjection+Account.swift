@@ -39,10 +39,16 @@ extension RunProjection {
 
     /// The child that a call has started, or may have started before its worker ended.
     package func child(at place: CallPlace, of run: String) -> String? {
+        keyOfChild(at: place, of: run).map(ToolContext.childID(ofCall:))
+    }
+
+    /// The idempotency key after which that child is named.
+    package func keyOfChild(at place: CallPlace, of run: String) -> String? {
         let call = calls[place]
         guard call.effect == nil, call.awaitedRun != nil || call.stage == .begun else { return nil }
-        let ids = keys(at: place, of: run).map(ToolContext.childID(ofCall:))
-        return ids.first { call.awaitedRun == nil || $0 == call.awaitedRun }
+        return keys(at: place, of: run).first {
+            call.awaitedRun == nil || ToolContext.childID(ofCall: $0) == call.awaitedRun
+        }
     }
 
     /// The idempotency keys that a call may have had, the run's own first. A fork has the steps of its originals.

@@ -19,6 +19,10 @@ package struct TreeAccount: Sendable, Hashable {
     package var missing: [String] = []
     package var effects: [RecordedEffect] = []
     package var isIncomplete: Bool = false
+    /// Whether one of the runs has steps that it would undo.
+    package private(set) var hasOpenUndos: Bool = false
+    /// The effects of agents that their tools can undo.
+    package private(set) var undoableByTools: [String] = []
 
     package init() {}
 
@@ -26,6 +30,12 @@ package struct TreeAccount: Sendable, Hashable {
     package mutating func add(_ account: RunAccount, isLeftOver: Bool) {
         runs.append(account.run)
         effects += account.effects
+        if !isLeftOver {
+            hasOpenUndos = hasOpenUndos || account.hasOpenUndos
+            if account.isOfAgent {
+                undoableByTools += account.effects.filter { $0.hasUndo && $0.state == .done }.map(\.id)
+            }
+        }
         if account.isUndoing { undoing.insert(account.run) }
         if account.end?.status == .completed, !isLeftOver { completed.insert(account.run) }
         guard account.end == nil else { return }

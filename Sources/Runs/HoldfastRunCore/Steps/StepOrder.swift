@@ -94,6 +94,8 @@ package struct StepOrder: Sendable {
     package var blocksCode: Bool = false
     /// Whether the step starts a run, and its attempts execute that run.
     package var executesChild: Bool = false
+    /// Executes such a child once more, so that it undoes its steps. The context is that of the step.
+    package var continueChild: (@Sendable (ToolContext) async -> Void)?
     /// Whether Swift code holds a lock of this process around the step.
     package var isInsideLock: Bool = false
     /// Whether the code gets the step's end as a result even after it has cancelled the step.

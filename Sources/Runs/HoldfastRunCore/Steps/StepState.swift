@@ -153,22 +153,34 @@ package struct StepState: RunProjection {
         return found.reversed()
     }
 
-    package var undos: [CallPlace: CallState] {
+    /// The index of the position that undoes each step, or takes its child back.
+    package var undoPositions: [CallPlace: Int] {
         guard undoing != nil else { return [:] }
-        var states: [CallPlace: CallState] = [:]
-        for (step, undo) in zip(undoable, calls.steps[firstUndo...]) {
-            switch undo[0].outcome {
-            case .succeeded?: states[step.place] = .undone
-            case .failed(let message)?, .unknown(let message)?: states[step.place] = .undoFailed(reason: message)
-            case nil: break
+        var steps = undoable.makeIterator()
+        var found: [CallPlace: Int] = [:]
+        for index in calls.steps.indices.dropFirst(firstUndo) {
+            if let place = calls.steps[index][0].wanted.takenBack ?? steps.next()?.place { found[place] = index }
+        }
+        return found
+    }
+
+    package var undos: [CallPlace: CallState] {
+        undoPositions.compactMapValues { index in
+            guard calls.steps[index][0].wanted.takenBack == nil else { return nil }
+            return switch calls.steps[index][0].outcome {
+            case .succeeded?: .undone
+            case .failed(let message)?, .unknown(let message)?: .undoFailed(reason: message)
+            case nil: nil
             }
         }
-        return states
     }
 
     package var undoProgress: UndoProgress {
         guard undoing != nil else { return .notBegun }
         let undos = undos
+        if let last = calls.steps.last?[0], last.wanted.takenBack != nil, last.state(isOver: true) != .done {
+            return .unfinished
+        }
         return undoable.allSatisfy { undos[$0.place] == .undone } ? .finished : .unfinished
     }
 
@@ -187,7 +199,8 @@ package struct StepState: RunProjection {
     package func takesBack(positions: Int) -> Bool {
         guard positions > 0, undoing != nil || calls.cancellation != nil else { return false }
         // Nothing shows which steps a cleanup belongs to.
-        return firstUndo > forward.count || undoable.contains { $0.place.step <= positions }
+        return firstUndo > forward.count
+            || (undoable.map(\.place) + undoPositions.keys).contains { $0.step <= positions }
     }
 }
 
@@ -199,7 +212,8 @@ package enum UndoProgress: Sendable {
 extension [RunEntry] {
     /// These must be all entries of a journal.
     package var undoProgress: UndoProgress {
-        haveSteps { $0.isUndoable || $0.isCleanup } ? StepState(replaying: self).undoProgress : .notBegun
+        haveSteps { $0.isUndoable || $0.isCleanup || $0.takenBack != nil }
+            ? StepState(replaying: self).undoProgress : .notBegun
     }
 
     package var haveUndoableSteps: Bool { haveSteps(where: \.isUndoable) }

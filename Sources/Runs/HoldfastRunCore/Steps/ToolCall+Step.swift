@@ -102,6 +102,12 @@ extension ToolCall {
         set { mark("refusesData", newValue ? .bool(true) : .none) }
     }
 
+    /// For a step that has a child undo its own effects: the place of the step that has started the child.
+    package var takenBack: CallPlace? {
+        get { echo?["takesBack"]?.string.flatMap { CallPlace($0) } }
+        set { mark("takesBack", newValue.map { .string($0.description) }) }
+    }
+
     /// For the first step that undoes another one: why the run ends.
     package var undoneFor: RunEnd? {
         get {

@@ -53,7 +53,7 @@ extension AgentRuns {
     }
 
     /// Splits the id of a question into run and place. The id of the run may contain colons.
-    static func parts(_ id: String) -> (run: String, place: CallPlace)? {
+    package static func parts(_ id: String) -> (run: String, place: CallPlace)? {
         let parts = id.split(separator: ":", omittingEmptySubsequences: false)
         let label = parts.suffix(2).joined(separator: ":").replacing(/\.[0-9]+$/, with: "")
         guard parts.count >= 3, let place = CallPlace(label) else { return nil }

@@ -107,7 +107,8 @@ extension Effects {
     package func addDebts(ofChildrenOf run: String, _ state: StepState, to end: inout RunEnd) async throws(RunError) {
         for entry in state.account(isOver: true) {
             let step = state.calls[entry.place]
-            guard end.owesUndo(of: step, at: entry.place), let child = state.child(at: entry.place, of: run),
+            guard end.owesUndo(of: step, at: entry.place),
+                let child = state.child(at: entry.place, of: run) ?? step.namedRun,
                 // The run's own account has a step whose undo stands for the whole child.
                 !step.wanted.isUndoable || step.state(isOver: true) != .done
             else { continue }

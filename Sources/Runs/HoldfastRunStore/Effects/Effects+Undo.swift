@@ -32,6 +32,11 @@ extension Effects {
     /// - Throws: ``RunError``
     @discardableResult
     public func undo(_ plan: UndoPlan, by: String = "") async throws(RunError) -> String {
+        try await start(plan, id: plan.id, by: by)
+        return plan.id
+    }
+
+    package func start(_ plan: UndoPlan, id: String, by: String) async throws(RunError) {
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         let input: Data
@@ -39,10 +44,9 @@ extension Effects {
         var request = RunRequest(agent: UndoOrder.runName, input: String(decoding: input, as: UTF8.self))
         request.kind = RunKind(.replayed)
         request.isInternal = true
-        if try await runs.start(request, id: plan.id, by: by).isNew {
-            Audit.record(.undo, run: plan.id, by: by, ["effects": "\(plan.items.count)"])
+        if try await runs.start(request, id: id, by: by).isNew {
+            Audit.record(.undo, run: id, by: by, ["effects": "\(plan.items.count)"])
         }
-        return plan.id
     }
 
     /// Starts an undo for somebody who has seen its dry run in an earlier request.

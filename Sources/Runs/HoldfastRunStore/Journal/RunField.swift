@@ -53,6 +53,8 @@ package enum RunField: String, Sendable, CaseIterable {
     case reopened
     /// The generation of the parent's call that last resumed the run.
     case generation
+    /// The step and the generation with which a run above last had this one undo its steps.
+    case takenBack = "taken_back"
     /// Set if children have left their retention rules in the fields `retain:CHILD`.
     case retains
     /// See ``RunChain``.

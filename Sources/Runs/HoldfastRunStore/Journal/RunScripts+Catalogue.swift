@@ -17,7 +17,7 @@ extension RunScripts {
         OwnerScripts.leaveLine, OwnerScripts.evict, OwnerScripts.adopt, OwnerScripts.attendance, RouteScripts.announce,
         RouteScripts.forward, RouteScripts.offer, RouteScripts.refuse, RunStore.abandonScript, RunStore.awaitScript,
         SharedGates.enter, SharedGates.settle, SharedGates.request, SharedGates.leave, RunStore.markScript,
-        UsedIDs.forget, UsedIDs.forgetOld,
+        UsedIDs.forget, UsedIDs.forgetOld, RunStore.takeBackScript,
         StreamScripts.append, StreamScripts.read, UnfinishedScripts.dismiss, UnfinishedScripts.settle,
     ]
 }

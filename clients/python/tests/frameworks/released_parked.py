@@ -410,4 +410,5 @@ CASES = {
 }
 TRANSACTION_CASES = {"migration": Migration(), "rollback": Rollback()}
 # A timeout is a decision now, so only the samples of 0.6.0 have such a run.
-NO_LONGER_STORED = {"uncaught-timeout"}
+# And a cancellation undoes a completed child, so only those of 0.8.0 owe its booking.
+NO_LONGER_STORED = {"uncaught-timeout", "child-owed"}

@@ -4,6 +4,8 @@ The judge has the ledger of the other side, and knows only these promises:
 
 - The effects that Holdfast calls done and undone are those of the ledger, apart from those that it calls unknown.
 - Whatever is unknown, approved and not made, or booked for an order that is not shipped, is listed as unfinished.
+- If nobody does more than answer and cancel, an order that is not shipped has no booking left, and has undone its
+  bookings from the newest to the oldest.
 - A cancellation or a deadline ends a run, and only one of a fork and its original goes on.
 - Unchanged code is never parked, and a parent shows that its child is.
 - An erasure is refused while something is owed, and a forced one leaves no run of the tree.
@@ -289,6 +291,22 @@ class Tree:
             if (info := self.client.info(id)).status == "completed" and not info.successor:
                 self.faults.append(f"an original has gone on beside its fork: {id}")
         self.owes = bool(owed)
+        if all(event.startswith(("answer", f"cancel {self.id}")) for event in self.story) and not done["0 shipped"]:
+            self.judge_undos(rows)
+
+    def judge_undos(self, rows):
+        def booked(kind):
+            found = [what for own, what, _ in rows if own == kind and self.kind(what) in WITH_UNDO]
+            return [what for what in found if self.saga(what.rpartition(".")[0]) == "0"]
+
+        made, undone = booked("done"), booked("undone")
+        kinds = {kind for node in self.plan.values() for kind in node["kinds"]}
+        # The undo of a child chooses its own order, and branches have none.
+        is_ordered = "undone child" not in kinds and not any(node["together"] for node in self.plan.values())
+        if is_ordered and undone != made[::-1][: len(undone)]:
+            self.faults.append(f"the undos are out of order: {made} were booked, and {undone} undone")
+        if "bad undo" not in kinds and sorted(made) != sorted(undone):
+            self.faults.append(f"a booking is not undone: {made} were booked, and {undone} undone")
 
     def erase(self):
         try:
@@ -404,7 +422,12 @@ def test_the_search_finds_a_mutant(search, monkeypatch, mutant):
 
 PLAIN = {"leaves": ["book"], "waits": ["gate", "refusal"]}
 PROGRAM_MUTANTS = {
-    "a completed child is not listed": ("a booking stays", PLAIN, always_false("staysBehind")),
+    "a completed child is not undone": ("undo", PLAIN | {"ways": ["answer"]}, always_false("hasUndos")),
+    "a child that a fork has left is not listed": (
+        "a booking stays",
+        PLAIN | {"ways": ["fork"]},
+        always_false("staysBehind"),
+    ),
     "the undo of a child is not recorded": ("ledgers differ", PLAIN, always_false("isPartOfStep")),
     "a doubt ends with its run": ("unknown outcome", PLAIN | {"leaves": ["lost"]}, always_false("isDoubtOfEffect")),
     "a fork leaves its original alone": (

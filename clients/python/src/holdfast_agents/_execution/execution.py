@@ -252,6 +252,8 @@ class Execution:
         for index, fields in enumerate(described):
             if "undo" in fields:
                 self._keep_undo(requests[index], steps[index]._undo(), fields["arguments"])
+            elif "continues" in fields:
+                self._keep_undo(requests[index], steps[index], fields["arguments"])
             if "repeatable" in fields:
                 self._rechecks[requests[index].id] = (steps[index], fields["arguments"])
         if len(steps) == 1:

@@ -83,7 +83,7 @@ class ReplayedCode:
 
         step: Step = Step(async_attempt if inspect.iscoroutinefunction(execute) else attempt)
         step = step.options(name=fields["name"], arguments={"input": fields["input"]}, timeout=_NO_TIME_LIMIT)
-        step = step._with_fields(kind="run", agent=fields["name"], request=fields, executes=True)
+        step = step._with_fields(kind="run", agent=fields["name"], request=fields, executes=True, continues=True)
         if not self._run._execution.replay_rules.identifies_by_text and fields["identity"]:
             step = step._with_fields(identity=fields["identity"])
         return str(await self._perform(step, blocks))
