@@ -183,7 +183,7 @@ struct ExecutorWorker {
                 checking.append(index)
                 continue
             }
-            var context = ToolContext(runID: "run", step: 1, index: index, attempt: table[index].attempt + 1)
+            var context = ToolContext(runID: "run", step: 1, index: index, attempt: table[index].attempts.count + 1)
             context.locking = candidate.locks
             let tool = mutant == .missesEffect ? Self.pureTool : world.orders[index].tool
             attempts.append(

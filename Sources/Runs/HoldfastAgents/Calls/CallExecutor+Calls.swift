@@ -13,7 +13,7 @@ struct AttemptEnd: Sendable {
 /// Advances single calls as the ``CallTable`` says, and records the starts and the ends of their attempts.
 extension CallExecutor {
     func work(of attempt: AgentLoop.PlannedCall, _ order: CallOrder) -> @Sendable () async -> AttemptEnd {
-        let isRetry = state.calls[attempt.context.index].failures > 0
+        let isRetry = state.calls[attempt.context.index].attempts.series.failures > 0
         let runner: ToolRunner = ToolRunner(
             runtime: runtime, timeLimit: timeLimit, deadline: deadline, observe: host.observe,
             report: isRetry ? nil : host.report)
@@ -114,7 +114,7 @@ extension CallExecutor {
                 observe(result.reads, index, order)
                 // Work that this run has cancelled, now or in an earlier generation, may owe that to a bug.
                 let isCancelledByOthers =
-                    result.isCancelled && state.calls[index].generation == 0 && !state.calls[index].isWithdrawn
+                    result.isCancelled && state.calls[index].attempts.generation == 0 && !state.calls[index].isWithdrawn
                 let type: JSONValue? = result.errorTypes.isEmpty ? .none : .some(["raised": .texts(result.errorTypes)])
                 try await settle(
                     index, order, result.outcome, spent: result.spent, type: type,
@@ -145,10 +145,10 @@ extension CallExecutor {
     func context(of index: Int, _ order: CallOrder) -> ToolContext {
         let call: CallTable.Call = state.calls[index]
         var context: ToolContext = ToolContext(
-            runID: run, step: state.calls.steps.count, index: index, attempt: call.attempt + 1)
+            runID: run, step: state.calls.steps.count, index: index, attempt: call.attempts.count + 1)
         (context.values, context.thread) = (host.context, state.request?.thread)
         context.inheritedThread = state.request?.inherited?.thread
-        context.generation = call.generation
+        context.generation = call.attempts.generation
         let rules = order.tool.rules
         if rules.approval.isNever { context.lackedGuards.append(.approval) }
         if rules.names.locks.isEmpty, rules.names.writes.isEmpty { context.lackedGuards.append(.locks) }
@@ -159,7 +159,7 @@ extension CallExecutor {
             if order.tool.rules.undo != nil || call.wanted.isUndoable { context.reportedStarts = ReportedStarts() }
         }
         context.mayHaveActed = state.calls.mayHaveActed(index, order.tool)
-        if state.calls.caller == .program || call.isApproved { context.resultType = AttemptType() }
+        if state.calls.caller == .program || call.approval.isGiven { context.resultType = AttemptType() }
         if order.tool.isDelegating, let request = state.request {
             context.parent = RunParent(request, state.summary)
             if call.wanted.isUndoable { context.parent?.bequest.undoers.append(run) }
@@ -251,7 +251,7 @@ extension CallExecutor {
     /// If the event ends a wait for a job, that job is followed no longer once the event is stored.
     mutating func record(_ entry: JournalEvent, about index: Int, marks: [EntryMark] = []) {
         let stage = state.calls[index].stage
-        let attempt = state.calls[index].attempt
+        let attempt = state.calls[index].attempts.count
         record(entry, marks: marks)
         guard case .deferred(.job(let job, _)) = stage, state.calls[index].stage != stage else { return }
         journal.endedFollowers.append(

@@ -67,7 +67,7 @@ extension CallExecutor {
     /// - Returns: whether there were any.
     mutating func giveUpReservations() async throws(RunError) -> Bool {
         for index in state.calls.openIndexes
-        where state.calls[index].controls.reservation != nil && !state.calls[index].mayHaveTakenEffect {
+        where state.calls[index].reservation != nil && !state.calls[index].mayHaveTakenEffect {
             record(.reserved(state.calls.place(index), nil))
         }
         guard !state.calls.voidReservations.isEmpty else { return false }
@@ -78,7 +78,7 @@ extension CallExecutor {
     /// Writes where the call will reserve, unless the journal knows that.
     /// - Returns: whether it has done so. The write may have brought news.
     private mutating func noteReservation(of claims: [CapClaim], _ index: Int) async throws(RunError) -> Bool {
-        let known: CapReservation? = state.calls[index].controls.reservation
+        let known: CapReservation? = state.calls[index].reservation
         let ledgers = Set(claims.map(\.ledger)).union(known?.ledgers ?? [])
         guard ledgers != known?.ledgers ?? [] else { return false }
         let reservation = CapReservation(id: known?.id ?? runtime.randomHex(bytes: 10), ledgers: ledgers)
@@ -88,7 +88,7 @@ extension CallExecutor {
     }
 
     private func reserve(_ claims: [CapClaim], _ index: Int) async throws(RunError) -> (CapClaim, total: Double)? {
-        guard !claims.isEmpty, let id = state.calls[index].controls.reservation?.id else { return nil }
+        guard !claims.isEmpty, let id = state.calls[index].reservation?.id else { return nil }
         return try await CapLedgers(store.installation).reserve(claims, as: id)
     }
 

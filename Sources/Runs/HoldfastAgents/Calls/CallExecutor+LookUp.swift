@@ -33,7 +33,8 @@ extension CallExecutor {
         guard let lookUp = mask.protect(order.tool).lookUp else { preconditionFailure("the tool has a look-up") }
         let place: CallPlace = lost?.place ?? state.calls.place(index)
         var context: ToolContext = ToolContext(
-            runID: run, step: place.step, index: place.index, attempt: lost?.attempt ?? state.calls[index].attempt)
+            runID: run, step: place.step, index: place.index,
+            attempt: lost?.attempt ?? state.calls[index].attempts.count)
         (context.values, context.thread, context.resultType) = (host.context, state.request?.thread, AttemptType())
         let arguments: JSONValue = state.calls.arguments(of: index, order)
         return { [context, runtime, mask] in
@@ -45,7 +46,7 @@ extension CallExecutor {
     }
 
     mutating func lookedUp(_ end: LookUpEnd, _ order: CallOrder) async throws(RunError) {
-        let isGone: Bool = state.calls[end.index].lookUp.sender.map(host.processes.hasEnded) == true
+        let isGone: Bool = state.calls[end.index].attempts.lookUp.sender.map(host.processes.hasEnded) == true
         let entries: [JournalEvent] = state.calls.events(
             after: end.answer, end.index, order, began: end.began, isSenderGone: isGone, now: runtime.wallTime)
         try await note(entries, after: end, order)
@@ -61,7 +62,7 @@ extension CallExecutor {
         try await closeClaims(of: [end.index], on: order.tool.lockNodes)
         guard case .succeeded(let result) = outcome else { return }
         let context: ToolContext = ToolContext(
-            runID: run, step: state.calls.steps.count, index: end.index, attempt: call.attempt)
+            runID: run, step: state.calls.steps.count, index: end.index, attempt: call.attempts.count)
         host.observe(.toolSucceeded(call.wanted, context, result))
     }
 }

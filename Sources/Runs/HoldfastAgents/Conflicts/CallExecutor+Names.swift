@@ -8,7 +8,7 @@ extension CallExecutor {
     /// The names of a call. Nil if it has none, or if they are wrong, for which its attempt is refused.
     func names(of index: Int, _ order: CallOrder) -> CallNames? {
         guard !order.tool.rules.names.isEmpty else { return nil }
-        let edited: JSONValue? = state.calls[index].edited.flatMap { try? order.tool.parameters.checked($0) }
+        let edited: JSONValue? = state.calls[index].approval.edited.flatMap { try? order.tool.parameters.checked($0) }
         return try? CallNames(named(index, order).tool.rules, edited ?? order.arguments, host.context)
     }
 
@@ -41,7 +41,7 @@ extension CallExecutor {
             cluster: cluster, store: store, locks: host.locks, request: request, holder: holder, order: order,
             names: names, basis: basis, author: author, answer: state.calls.answer(of: index, order.answer),
             ownWrites: ownWrites, earlierClaims: call.observation?.write?.claims ?? [],
-            isConflictAccepted: call.isConflictAccepted, mayBeUnderWay: state.calls.mayBeUnderWay(index, order.tool),
+            isConflictAccepted: call.conflict == .accepted, mayBeUnderWay: state.calls.mayBeUnderWay(index, order.tool),
             rechecker: rechecker(for: index, order),
             wait: min(order.tool.lockWait, runtime.now.duration(to: deadline)))
     }

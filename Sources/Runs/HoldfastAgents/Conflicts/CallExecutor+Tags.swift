@@ -11,8 +11,8 @@ extension CallExecutor {
         let call: CallTable.Call = state.calls[index]
         let basis = taggedBasis(index, order)
         // An interrupted attempt may have started its job already, and this one must find it.
-        if order.tool.isDelegating, basis == nil || call.wasInterrupted { return nil }
-        let isCompared: Bool = order.undoneStep == nil && !call.isConflictAccepted
+        if order.tool.isDelegating, basis == nil || call.attempts.series.interruptions > 0 { return nil }
+        let isCompared: Bool = order.undoneStep == nil && call.conflict != .accepted
         let compared: Set<LockName> = isCompared ? names(of: index, order)?.compared ?? [] : []
         return StoreCheckedWrite(
             locks: host.locks, nodes: order.tool.lockNodes ?? host.nodes, order: order,
@@ -26,7 +26,7 @@ extension CallExecutor {
 
     /// Whether the call is compared with tagged reads: by its own tool, or because they are strict.
     func restsOnTags(_ index: Int, _ order: CallOrder) -> Bool {
-        guard order.tool.effect != .pure, order.undoneStep == nil, !state.calls[index].isConflictAccepted,
+        guard order.tool.effect != .pure, order.undoneStep == nil, state.calls[index].conflict != .accepted,
             let request = state.request
         else { return false }
         return order.tool.rules.names.usesTags && !order.tool.isDelegating

@@ -29,7 +29,7 @@ extension StepDriver {
         let state = executor.state
         guard let key = state.keyOfChild(at: place, of: run) else { throw .damaged("the step \(place) has no child") }
         let child: String = ToolContext.childID(ofCall: key)
-        let round: String = "\(run):\(state.calls.place(0)) \(state.calls[0].generation)"
+        let round: String = "\(run):\(state.calls.place(0)) \(state.calls[0].attempts.generation)"
         let plan: String = UndoOrder.idPrefix + RunNames.digest(round).prefix(24)
         // From this write on the run never goes forward again.
         try await executor.commit()
@@ -73,7 +73,7 @@ extension StepDriver {
         let tree = try await runs.effects.account(of: Effects.Tree(child: child))
         guard account.undoProgress != .finished, hasUndos(tree) else { return nil }
         // An undo that has failed is tried again only when somebody resumes this run.
-        if account.undoProgress == .unfinished, executor.state.calls[0].generation == 0 { return nil }
+        if account.undoProgress == .unfinished, executor.state.calls[0].attempts.generation == 0 { return nil }
         guard account.isOfAgent else {
             return try await runs.store.holding(child).takeBack(child, for: run, round: round) ? child : nil
         }

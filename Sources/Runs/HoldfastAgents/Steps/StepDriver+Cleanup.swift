@@ -72,7 +72,7 @@ extension StepDriver {
         guard identity.isKey else { return nil }
         let steps: [[CallTable.Call]] =
             Array(executor.state.forward) + cleanup.claimed.map { executor.state.calls.steps[$0] }
-        return steps.joined().first { $0.attempt > 0 && RecordedSteps.Identity($0.wanted) == identity }
+        return steps.joined().first { $0.attempts.count > 0 && RecordedSteps.Identity($0.wanted) == identity }
     }
 
     private func recordedPosition(of wanted: ToolCall) -> Int? {

@@ -41,7 +41,7 @@ extension StepDriver {
         guard let rewind = plan.rewind else { return false }
         // This execution has only learnt that the child which it was to resume had been undone. A new one replaces it.
         let replacesChild = rewind.steps.map { executor.state.calls[$0] }.contains {
-            $0.details.childUndo == .whole && $0.generation > 0 && !$0.isWithdrawn
+            $0.details.childUndo == .whole && $0.attempts.generation > 0 && !$0.isWithdrawn
         }
         record(rewind)
         return replacesChild

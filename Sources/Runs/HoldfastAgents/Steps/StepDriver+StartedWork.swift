@@ -10,7 +10,7 @@ extension StepDriver {
     /// - Returns: whether the run now waits for the end of a cancelled run.
     mutating func stopWork(startedAt place: CallPlace) async throws(RunError) -> Bool {
         let starts = starts(at: place)
-        guard !starts.isEmpty, executor.state.calls[0].attempt == 0 else { return false }
+        guard !starts.isEmpty, executor.state.calls[0].attempts.count == 0 else { return false }
         // From this write on the run never goes forward again, so it cannot miss what it stops.
         try await executor.commit()
         try await runs.effects.mark(starts.keyPlace, of: executor.run, as: .byRun)

@@ -126,7 +126,7 @@ extension StepDriver {
     /// An answer could no longer reach its step, because only the last position has open calls.
     mutating func closeQuestions() {
         for place in executor.state.calls.openQuestions {
-            let isInDoubt: Bool = executor.state.calls[place.index].hadUnknownOutcome
+            let isInDoubt: Bool = executor.state.calls[place.index].attempts.hadUnknownOutcome
             let outcome: CallOutcome =
                 isInDoubt
                 ? .unknown("the run ended before a person had found out") : .failed("the run ended without an answer")

@@ -143,7 +143,7 @@ package struct StepDriver {
         if case .cancelled = halt, !channel.keepsCheckpoints { _ = channel.deliver(executor.state) }
         let step = positions.count
         let begun = (positions.last ?? []).enumerated().compactMap { index, call in
-            call.stage == .ready && call.attempt == 0 ? nil : CallPlace(step: step, index: index)
+            call.stage == .ready && call.attempts.count == 0 ? nil : CallPlace(step: step, index: index)
         }
         return Set(begun.compactMap(channel.request))
     }

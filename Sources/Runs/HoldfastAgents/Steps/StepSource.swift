@@ -51,8 +51,8 @@ struct StepSource: CallSource {
         own.isInsideBlock = order.isInsideLock || !order.heldLocks.isEmpty
         own.mistake = own.deadlock(executor.host.context) ?? executor.state.publications.mistake(of: call.wanted)
         // The child may have no other process, so each execution of this code goes on with it.
-        if order.executesChild, case .deferred(.run) = call.stage, !call.isAbandoned {
-            executor.record(.deferred(place, .until(executor.runtime.wallTime), attempt: call.attempt))
+        if order.executesChild, case .deferred(.run) = call.stage, !call.attempts.isAbandoned {
+            executor.record(.deferred(place, .until(executor.runtime.wallTime), attempt: call.attempts.count))
         }
         // Steps come in any order. None is executed before each open one has its own order.
         while orders.count <= place.index { orders.append(own) }

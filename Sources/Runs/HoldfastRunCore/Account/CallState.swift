@@ -31,12 +31,13 @@ extension CallTable.Call {
         case .ended(.unknown(let message)), .uncertain(let message): return .unknown(reason: message)
         case .begun, .deferred(.job), .deferred(.run): return isOver ? .unknown(reason: Self.unanswered) : .inFlight
         case .retrying, .lookingUp: return .unknown(reason: Self.unanswered)
-        case .asking(let question):
+        case .asking(let question, _):
             if case .unknownOutcome(let text) = question.reason { return .unknown(reason: text) }
         case .decided(let decision): if case .settle = decision.verdict { return .done }
         case .ready, .deferred(.until): break
         }
-        return hadUnknownOutcome || wasInterrupted ? .unknown(reason: Self.unanswered) : unmade(nil)
+        return attempts.hadUnknownOutcome || attempts.doubt == .interrupted
+            ? .unknown(reason: Self.unanswered) : unmade(nil)
     }
 
     /// Whether a doubt about the call's outcome matters. Releases before 0.5.0 did not mark calls with an effect, and
@@ -44,16 +45,16 @@ extension CallTable.Call {
     func isDoubtOfEffect() -> Bool {
         switch stage {
         case .ended(.unknown), .uncertain, .lookingUp: true
-        case .asking(let question): effect != nil || question.reason != .permission
-        case .ended(.failed): effect != nil || hadUnknownOutcome
+        case .asking(let question, _): attempts.effect != nil || question.reason != .permission
+        case .ended(.failed): attempts.effect != nil || attempts.hadUnknownOutcome
         // A child lists what it owes by itself.
         case .deferred(.run): false
-        default: effect != nil
+        default: attempts.effect != nil
         }
     }
 
     /// Whether the call has only started a run, which has an account of its own.
-    package var isOfChild: Bool { awaitedRun != nil && effect == nil }
+    package var isOfChild: Bool { attempts.awaitedRun != nil && attempts.effect == nil }
 
     /// The id that this step has drawn for a run which the workflow's code executes itself, and which is no child.
     package var namedRun: String? {
@@ -62,7 +63,10 @@ extension CallTable.Call {
     }
 
     private func unmade(_ failure: String?) -> CallState {
-        let isOwed = (isApproved || failureDespiteApproval != nil) && !isDeclined
-        return isOwed ? .approved(failure: isApproved ? failure : failureDespiteApproval) : .notMade
+        switch approval.verdict {
+        case .approved: .approved(failure: failure)
+        case .lapsed(let earlier): .approved(failure: earlier)
+        case .none, .declined: .notMade
+        }
     }
 }

@@ -101,7 +101,7 @@ extension RecordedEffect {
     /// Nil if the call has had no effect.
     init?(_ entry: AccountEntry, _ calls: CallTable, of run: String, _ request: RunRequest, created: WallTime) {
         let call = calls[entry.place]
-        guard let attempt = call.effect, entry.state.mayRemain || entry.state == .undone else { return nil }
+        guard let attempt = call.attempts.effect, entry.state.mayRemain || entry.state == .undone else { return nil }
         self.init(
             run: run, place: attempt.place, time: attempt.time,
             arguments: attempt.note.arguments ?? attempt.edited ?? call.wanted.parsedArguments,
@@ -130,7 +130,7 @@ extension RecordedEffect {
             else { continue }
             held[place] = RecordedEffect(
                 run: run, place: place, time: held[place]?.time ?? entry.at,
-                arguments: note.arguments ?? calls[place].edited ?? wanted.parsedArguments, state: .held,
+                arguments: note.arguments ?? calls[place].approval.edited ?? wanted.parsedArguments, state: .held,
                 request: request, note: note, created: first.at)
         }
         return held.values.sorted { $0.place < $1.place }

@@ -29,7 +29,8 @@ package struct RunAccount: Sendable {
         steps = entries.runKind?.isCode == true ? StepState(replaying: entries) : StepState(callsOfAgent: entries)
         isUndoing = steps.undoing != nil
         isOfAgent = entries.runKind?.isCode != true || entries.runKind?.framework != nil
-        pendingApprovedTools = steps.calls.current.filter { $0.outcome == nil && $0.isApproved }.map(\.wanted.tool)
+        pendingApprovedTools = steps.calls.current.filter { $0.outcome == nil && $0.approval.isGiven }.map(
+            \.wanted.tool)
         let approvers = Self.approvers(in: entries)
         for entry in steps.account(isOver: end != nil).reversed() {
             if let child = steps.child(at: entry.place, of: run) {

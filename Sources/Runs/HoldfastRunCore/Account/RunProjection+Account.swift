@@ -25,7 +25,7 @@ extension RunProjection {
         var effects = RunEffects()
         for entry in account(isOver: true) where entry.state.mayRemain && !isPure(calls[entry.place]) {
             let call = calls[entry.place]
-            let words = "\(call.wanted.tool) \((call.edited?.text ?? call.wanted.arguments).prefix(200))"
+            let words = "\(call.wanted.tool) \((call.approval.edited?.text ?? call.wanted.arguments).prefix(200))"
             if call.state(isOver: true) == .done {
                 effects.done.append(words)
             } else if case .failed? = call.outcome {
@@ -45,9 +45,9 @@ extension RunProjection {
     /// The idempotency key after which that child is named.
     package func keyOfChild(at place: CallPlace, of run: String) -> String? {
         let call = calls[place]
-        guard call.effect == nil, call.awaitedRun != nil || call.stage == .begun else { return nil }
+        guard call.attempts.effect == nil, call.attempts.awaitedRun != nil || call.stage == .begun else { return nil }
         return keys(at: place, of: run).first {
-            call.awaitedRun == nil || ToolContext.childID(ofCall: $0) == call.awaitedRun
+            call.attempts.awaitedRun == nil || ToolContext.childID(ofCall: $0) == call.attempts.awaitedRun
         }
     }
 

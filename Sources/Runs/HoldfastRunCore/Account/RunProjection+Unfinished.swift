@@ -17,9 +17,9 @@ extension RunProjection {
             guard call.wanted.role == nil else { continue }
             if let reason = reasonToUndo(entry, at: end) {
                 var work = UnfinishedWork(.undo, call, reason: reason)
-                work.key = call.effect.map { UnfinishedWork.key(ofEffect: "\(run):\($0.place)") }
+                work.key = call.attempts.effect.map { UnfinishedWork.key(ofEffect: "\(run):\($0.place)") }
                 undos.append(work)
-            } else if case .unknown(let reason) = entry.state, !call.isDeclined, call.isDoubtOfEffect() {
+            } else if case .unknown(let reason) = entry.state, !call.approval.isDeclined, call.isDoubtOfEffect() {
                 unknown.append(UnfinishedWork(.unknownOutcome, call, reason: reason))
             }
             if case .approved(let failure) = entry.state, !isPure(call.wanted.tool) {
@@ -54,12 +54,12 @@ extension RunProjection {
     /// The keys of the approved calls that earlier runs of the conversation may owe, and that this run has settled.
     package var settledKeys: [String] {
         guard request?.thread != nil else { return [] }
-        return calls.steps.joined().filter { $0.isDeclined || $0.isApproved && $0.settlesDebt }.map(key)
+        return calls.steps.joined().filter { $0.approval.isDeclined || $0.approval.isGiven && $0.settlesDebt }.map(key)
     }
 
     /// Is the same for equal calls of one conversation.
     private func key(of call: CallTable.Call) -> String {
-        let arguments = call.edited ?? (try? JSONValue(text: call.wanted.givenArguments)) ?? .null
+        let arguments = call.approval.edited ?? (try? JSONValue(text: call.wanted.givenArguments)) ?? .null
         let parts: JSONValue = [.string(request?.thread ?? ""), .string(call.wanted.tool), arguments]
         return RunNames.digest(parts.text)
     }
@@ -67,7 +67,7 @@ extension RunProjection {
 
 extension CallTable.Call {
     /// Whether an equal call that a person has approved earlier is no longer owed.
-    fileprivate var settlesDebt: Bool { isDeclined || state(isOver: true) == .done }
+    fileprivate var settlesDebt: Bool { approval.isDeclined || state(isOver: true) == .done }
 }
 
 extension RunEnd {

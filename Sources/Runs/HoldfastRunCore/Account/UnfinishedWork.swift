@@ -32,7 +32,9 @@ public struct UnfinishedWork: Sendable, Hashable, Codable {
     }
 
     package init(_ kind: Kind, _ call: CallTable.Call, reason: String) {
-        self.init(kind, tool: call.wanted.tool, arguments: call.edited?.text ?? call.wanted.arguments, reason: reason)
+        self.init(
+            kind, tool: call.wanted.tool, arguments: call.approval.edited?.text ?? call.wanted.arguments, reason: reason
+        )
     }
 
     /// The ``key`` of the work that ends when this run is stopped before its first step.

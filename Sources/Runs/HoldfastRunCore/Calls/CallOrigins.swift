@@ -66,7 +66,7 @@ extension CallTable {
         origins.causes.last { $0.firstCall <= place(index) }.map { cause in
             CallOrigin(
                 cause: cause, chain: origins.chain ?? run, place: place(index), wanted: self[index].wanted,
-                receipts: origins.receipts, isCleared: self[index].isCleared)
+                receipts: origins.receipts, isCleared: self[index].attempts.doubt == .cleared)
         }
     }
 }

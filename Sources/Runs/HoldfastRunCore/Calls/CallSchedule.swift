@@ -113,7 +113,7 @@ package struct CallSchedule: Sendable {
                     answer.denied = answer.denied ?? call.wanted.tool
                 }
                 guard call.outcome == nil, step == table.steps.count - 1 else { continue }
-                if hasAnswers, case .asking(let question) = call.stage, question.reason == .permission {
+                if hasAnswers, case .asking(let question, _) = call.stage, question.reason == .permission {
                     answer.isAsking = true
                 }
                 answer.open.append((place.index, index))
@@ -174,7 +174,7 @@ package struct CallSchedule: Sendable {
         }
         if order.tool.effect != .pure, !table.mayBeUnderWay(index, order.tool) {
             if answer.isAsking { return .blocked(.question) }
-            if let denied = answer.denied, !table[index].isApproved {
+            if let denied = answer.denied, !table[index].approval.isGiven {
                 return .leftOut(
                     "The call was not made, because \(denied) of the same answer was not permitted. Make it again if "
                         + "it is still right.")
@@ -194,7 +194,7 @@ package struct CallSchedule: Sendable {
         let mindsQuestions: Bool = order.tool.effect != .pure || answer.isAsking
         let isAsking: Bool = if case .asking = table[index].stage { true } else { false }
         // A denial of another call leaves out neither a pure call nor an approved one.
-        let mindsLaterCalls: Bool = isAsking || order.tool.effect != .pure && !table[index].isApproved
+        let mindsLaterCalls: Bool = isAsking || order.tool.effect != .pure && !table[index].approval.isGiven
         let matters: (Int) -> Bool = { $0 < place.index || mindsLaterCalls && report.mayAsk.contains($0) }
         if report.coming.subtracting(answer.arrived).contains(where: matters) {
             let start: Instant = waitingSince[place] ?? now

@@ -29,18 +29,18 @@ extension CallTable {
         if let end = order.pauseEnd, call.outcome == nil {
             if case .deferred = call.stage { return .wait }
             let wait = ToolWait.until(end, because: order.outage.map { "the model does not answer: \($0.reason)" })
-            return .record(JournalEvent(.deferred(place(index), wait, attempt: call.attempt)))
+            return .record(JournalEvent(.deferred(place(index), wait, attempt: call.attempts.count)))
         }
         switch call.stage {
         case .ended: return .wait
         case .ready: return admit(index, order, twin, now)
-        case .asking(let question):
+        case .asking(let question, _):
             return question.expires.map { $0 <= now } == true ? .record(end(index, order, .decided(nil))) : .wait
         case .decided(let decision):
             switch decision.verdict {
             case .approve where !order.isQuestion: return start(index, order, now)
             case .settle(let result) where !order.isQuestion: return .record(end(index, order, .returned(result)))
-            case .deny(let reason) where call.hadUnknownOutcome:
+            case .deny(let reason) where call.attempts.hadUnknownOutcome:
                 let refusal: String = "a person refused to repeat the step, which may have taken effect: \(reason)"
                 var entry = end(index, order, .failed(refusal), hasActed: true)
                 entry.details?.isRefused = true
@@ -54,10 +54,10 @@ extension CallTable {
         case .lookingUp(let plan): return action(for: index, order, plan, now: now)
         case .uncertain(let message): return .record(ask(index, order, .unknownOutcome(message)))
         case .retrying(let time), .deferred(.until(let time, _)): return time <= now ? start(index, order, now) : .wait
-        case .deferred(.run) where call.isAbandoned && order.tool.isDelegating: return start(index, order, now)
+        case .deferred(.run) where call.attempts.isAbandoned && order.tool.isDelegating: return start(index, order, now)
         case .deferred(let wait):
-            guard call.isAbandoned else { return .poll(wait) }
-            return .record(JournalEvent(.deferred(place(index), wait, attempt: call.attempt)))
+            guard call.attempts.isAbandoned else { return .poll(wait) }
+            return .record(JournalEvent(.deferred(place(index), wait, attempt: call.attempts.count)))
         }
     }
 
@@ -74,16 +74,16 @@ extension CallTable {
         case .succeeded(let value): return end(index, order, .returned(value), spent: spent)
         case .failed(let message), .conflict(let message): return end(index, order, .failed(message), spent: spent)
         case .partial(let message): return end(index, order, .failed(message), spent: spent, hasActed: true)
-        case .later(let wait): return JournalEvent(.deferred(place(index), wait, attempt: call.attempt))
+        case .later(let wait): return JournalEvent(.deferred(place(index), wait, attempt: call.attempts.count))
         case .retry(let request):
             guard effect.isRepeatable else { return inquire(index, order, request.reason, stoppedBy: stop) }
             return JournalEvent(
-                .retrying(place(index), at: request.time, because: request.reason, attempt: call.attempt))
+                .retrying(place(index), at: request.time, because: request.reason, attempt: call.attempts.count))
         case .unknown(let message), .diagnosed(let message, _):
             if let time = retryTime() {
                 // One traceback is enough for an outage of hours.
-                let reason = call.failures == 0 ? message : String(message.prefix { $0 != "\n" })
-                return JournalEvent(.retrying(place(index), at: time, because: reason, attempt: call.attempt))
+                let reason = call.attempts.series.failures == 0 ? message : String(message.prefix { $0 != "\n" })
+                return JournalEvent(.retrying(place(index), at: time, because: reason, attempt: call.attempts.count))
             }
             if effect == .pure { return end(index, order, .failed(message), spent: spent) }
             return inquire(index, order, message, stoppedBy: stop)
@@ -109,10 +109,10 @@ extension CallTable {
         if tool.effect == .pure { return false }
         let call: Call = self[index]
         // A person or a look-up that allows another attempt of an unprotected call has found that it had no effect.
-        let isCleared: Bool = call.isCleared && !tool.effect.isRepeatable
+        let isCleared: Bool = call.attempts.doubt == .cleared && !tool.effect.isRepeatable
         // A tool that delegates finds the job or run of an interrupted attempt again.
-        if tool.isDelegating { return call.hadUnknownOutcome && !isCleared }
-        return call.stage == .begun || (call.hadUnknownOutcome || call.wasInterrupted) && !isCleared
+        if tool.isDelegating { return call.attempts.hadUnknownOutcome && !isCleared }
+        return call.stage == .begun || call.attempts.hasOpenDoubt || call.attempts.hadUnknownOutcome && !isCleared
     }
 
     /// The reasons why the run waits when no call can begin.
@@ -126,7 +126,7 @@ extension CallTable {
             }
             waits.add(events: call.wanted.awaitedEvents, at: place(index))
             switch call.stage {
-            case .asking(let question): waits.add(question, at: place(index))
+            case .asking(let question, _): waits.add(question, at: place(index))
             case .deferred(let wait): waits.add(wait, at: place(index))
             case .retrying(let time): waits.add(.until(time, because: "its outcome is unknown"), at: place(index))
             case .lookingUp(let plan): waits.add(lookUp: plan, at: place(index))
@@ -161,7 +161,7 @@ extension CallTable {
     private func start(_ index: Int, _ order: CallOrder, _ now: WallTime) -> Action {
         let (call, tool): (Call, AnyTool) = (self[index], order.tool)
         var (arguments, mistake): (JSONValue, String?) = (order.arguments, order.mistake)
-        if let edited = call.edited, mistake == nil {
+        if let edited = call.approval.edited, mistake == nil {
             do { arguments = try tool.parameters.checked(edited) } catch {
                 mistake = "the arguments that a person gave are wrong: \(error)"
             }
@@ -175,7 +175,8 @@ extension CallTable {
         // Repeating an attempt is harmless only while the other side remembers its key, or the id of its work.
         let isKeyed: Bool = tool.effect.isKeyed && mayHaveActed(index, tool)
         let since: WallTime? =
-            isKeyed ? call.firstAttempt : call.stage == .begun && tool.isDelegating ? call.lastAttempt : nil
+            isKeyed
+            ? call.attempts.series.began : call.stage == .begun && tool.isDelegating ? call.attempts.lastBegan : nil
         if let since, since.advanced(by: tool.keyLifetime) <= now {
             let message: String = "it began so long ago that the other side may have forgotten its key"
             if order.lookUp != nil { return .record(inquire(index, order, message)) }
@@ -202,7 +203,7 @@ extension CallTable {
 
     /// The arguments of the call, which a person may have changed.
     package func arguments(of index: Int, _ order: CallOrder) -> JSONValue {
-        self[index].edited.map { (try? order.tool.parameters.checked($0)) ?? $0 } ?? order.arguments
+        self[index].approval.edited.map { (try? order.tool.parameters.checked($0)) ?? $0 } ?? order.arguments
     }
 
     package func question(_ index: Int, _ order: CallOrder, _ reason: RunQuestion.Reason) -> RunQuestion {

@@ -38,17 +38,19 @@ extension CallTable.Call {
     /// The text that a model reads in place of a result that it will not get.
     /// - Parameter call: Nil for a call of an answer that was not accepted.
     static func missingResult(of call: Self?) -> String {
-        if call?.attempt ?? 0 == 0 { return "The call was not made: the run ended before it began." }
+        if call?.attempts.count ?? 0 == 0 { return "The call was not made: the run ended before it began." }
         return "The call may have taken effect: the run ended before its result was known."
     }
 
     /// The text that a model reads before the result, if the call was not made or settled in the usual way.
     var remark: String? {
         var remarks: [String] = []
-        if attempt > 0, let edited { remarks.append("A person changed the arguments of this call to \(edited.text).") }
-        if lookUp.isFound {
+        if attempts.count > 0, let edited = approval.edited {
+            remarks.append("A person changed the arguments of this call to \(edited.text).")
+        }
+        if attempts.lookUp.isFound {
             remarks.append("The answer to this call was lost. A look-up found that it took effect, with this result:")
-        } else if lookUp.absences > 0 {
+        } else if attempts.series.absences > 0 {
             remarks.append("This call was made again, after a look-up had shown that an earlier try had no effect.")
         }
         return remarks.isEmpty ? nil : remarks.joined(separator: "\n")

@@ -54,7 +54,7 @@ extension CallTable {
         // The other side may be back soon, and a worker that stops may need a moment to end.
         plan.tries += 1
         plan.due = now.advanced(by: .milliseconds(500 * plan.tries))
-        let mayChange: Bool = answer != .notFound || self[index].lookUp.sender != nil
+        let mayChange: Bool = answer != .notFound || self[index].attempts.lookUp.sender != nil
         if mayChange, plan.tries < Self.mostTries { return [entry(index, .planned(plan))] }
         guard answer == .notFound else { return giveUp(answer.words) }
         return giveUp("\(answer.words), but the attempt is not known to have stopped, so its request may still land")
@@ -69,11 +69,11 @@ extension CallTable {
 
     /// Why no further attempt follows although the last one had no effect.
     private func obstacle(_ index: Int, _ order: CallOrder) -> String? {
-        let facts: LookUpFacts = self[index].lookUp
+        let made = self[index].attempts
         if order.tool.effect.isRepeatable { return "the tool's rules allow no further attempt" }
-        if facts.hasEarlierDoubt { return "an earlier attempt may still land" }
+        if made.lookUp.hasEarlierDoubt { return "an earlier attempt may still land" }
         let attempts: Int = min((order.tool.retry ?? order.retry).attempts, Self.mostAbsences)
-        return facts.absences + 1 < attempts ? nil : "the tool's attempts are used up"
+        return made.series.absences + 1 < attempts ? nil : "the tool's attempts are used up"
     }
 
     private func entry(_ index: Int, _ kind: LookUpEvent.Kind) -> JournalEvent {
@@ -84,13 +84,17 @@ extension CallTable {
 extension CallTable.Call {
     mutating func apply(_ event: LookUpEvent, at time: WallTime) {
         switch event.kind {
-        case .sender(let process): lookUp.nextSender = process
-        case .planned(let plan): (stage, hadUnknownOutcome, isCleared, blockage) = (.lookingUp(plan), true, false, nil)
-        case .found: lookUp.isFound = true
+        case .sender(let process): attempts.lookUp.nextSender = process
+        case .planned(let plan):
+            stage = .lookingUp(plan)
+            attempts.doubt = .unknown
+            blockage = nil
+        case .found: attempts.lookUp.isFound = true
         case .absent:
-            (stage, isCleared) = (.retrying(time), true)
-            generation += 1
-            lookUp.absences += 1
+            stage = .retrying(time)
+            attempts.doubt = .cleared
+            attempts.generation += 1
+            attempts.series.absences += 1
         }
     }
 }

@@ -62,14 +62,16 @@ extension CallTable.Call {
             var call = self
             call.reusedPlace = earlier.reusedPlace ?? place
             call.keyPlace = earlier.keyPlace ?? place
-            call.generation = earlier.generation
+            call.attempts.generation = earlier.attempts.generation
             call.conflict = earlier.conflict
             call.nameValues = earlier.nameValues
-            call.effect = earlier.effect
-            call.edited = earlier.edited
-            call.awaitedRun = earlier.awaitedRun
-            call.isDeclined = earlier.isDeclined
-            if case .approved(let failure) = earlier.state(isOver: true) { call.failureDespiteApproval = failure }
+            call.attempts.effect = earlier.attempts.effect
+            call.attempts.awaitedRun = earlier.attempts.awaitedRun
+            call.approval.edited = earlier.approval.edited
+            if earlier.approval.isDeclined { call.approval.verdict = .declined }
+            if case .approved(let failure?) = earlier.state(isOver: true) {
+                call.approval.verdict = .lapsed(failure: failure)
+            }
             return call
         case .unfinished(let stage)?:
             var call = earlier

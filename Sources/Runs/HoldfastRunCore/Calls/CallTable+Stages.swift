@@ -3,49 +3,52 @@ import HoldfastRuntime
 /// How the entries of a journal move one call from stage to stage.
 extension CallTable.Call {
     mutating func begin(_ number: Int, at time: WallTime) {
-        if stage == .begun { (wasInterrupted, isCleared) = (true, false) }
-        if stage == .begun { interruptions += 1 }
-        lookUp.sender = lookUp.nextSender.take()
-        lookUp.hasEarlierDoubt = (hadUnknownOutcome || wasInterrupted) && !isCleared
-        (stage, attempt, isAbandoned, blockage) = (.begun, number, false, nil)
-        (firstAttempt, lastAttempt) = (firstAttempt ?? time, time)
-        controls.isRolledBack = false
+        if stage == .begun { attempts.interrupt() }
+        attempts.begin(number, at: time)
+        stage = .begun
+        blockage = nil
     }
 
-    /// The database has shown that no attempt has committed, and that none ever will.
-    mutating func rollBack() {
-        hadUnknownOutcome = false
-        wasInterrupted = false
-        controls.isRolledBack = true
+    mutating func ask(_ question: RunQuestion) {
+        if question.control?.followsRollback == true {
+            attempts.doubt = .rolledBack
+        } else if case .unknownOutcome = question.reason {
+            attempts.doubt = .unknown
+        } else if stage == .begun, question.control != nil {
+            // A switch or a cap may ask before an interrupted attempt is repeated.
+            attempts.interrupt()
+        }
+        stage = .asking(question, isFirst: stage == .ready)
+        blockage = nil
     }
-
-    mutating func doubt() { (hadUnknownOutcome, isCleared) = (true, false) }
 
     /// - Parameter endsCall: Whether a denial or a result is the end of the call, which no other entry records.
     mutating func apply(_ decision: RunDecision, endsCall: Bool) {
-        guard case .asking(let question) = stage else { return }
+        guard case .asking(let question, let isFirst) = stage else { return }
         stage = .decided(decision)
-        if case .deny = decision.verdict { isDeclined = true } else { isDeclined = false }
+        if case .deny = decision.verdict {
+            approval.verdict = .declined
+        } else if approval.isDeclined {
+            approval.verdict = .none
+        }
         switch decision.verdict {
         case .approve(let arguments):
-            edited = arguments ?? edited
+            approval.edited = arguments ?? approval.edited
             history?.approve(question, with: arguments)
             // The waiver of a read is no permission for the call.
-            if question.control?.reads != nil, wasAskedFirst { return stage = .ready }
-            isApproved = true
+            if question.control?.reads != nil, isFirst { return stage = .ready }
+            approval.verdict = .approved
             if let control = question.control {
-                controls.waived.formUnion([control.waives].compactMap(\.self))
-                controls.approvedRows = control.rows ?? controls.approvedRows
+                approval.waived.formUnion([control.waives].compactMap(\.self))
+                approval.rows = control.rows ?? approval.rows
             } else {
-                (isConflictAccepted, conflict) = (conflict != nil, nil)
+                conflict = if case .found = conflict { .accepted } else { .none }
             }
-            guard case .unknownOutcome = question.reason else { return }
-            (isCleared, failures, firstAttempt, lookUp.absences) = (true, 0, nil, 0)
-            interruptions = 0
-            generation += 1
+            if case .unknownOutcome = question.reason { attempts.clear() }
         case .deny(let reason) where endsCall:
-            let refusal: String = hadUnknownOutcome ? "to repeat the call, which may have taken effect" : "the call"
-            details = CallDetails(mayHaveTakenEffect: hadUnknownOutcome, isDenied: !hadUnknownOutcome)
+            let refusal: String =
+                attempts.hadUnknownOutcome ? "to repeat the call, which may have taken effect" : "the call"
+            details = CallDetails(mayHaveTakenEffect: attempts.hadUnknownOutcome, isDenied: !attempts.hadUnknownOutcome)
             stage = .ended(.failed("A person refused \(refusal): \(reason)"))
         case .settle(let result) where endsCall: stage = .ended(.succeeded(result))
         case .deny, .settle: break
@@ -57,18 +60,20 @@ extension CallTable.Call {
         switch stage {
         // A child that has failed after some effects is resumed like any other. The copy of a call has no attempts.
         case .ended(.failed(let message))
-        where repeatsFailures && mayHaveTakenEffect && (hadUnknownOutcome || attempt == 0):
+        where repeatsFailures && mayHaveTakenEffect && (attempts.hadUnknownOutcome || attempts.count == 0):
             stage = .uncertain(message)
         case .ended(.failed(let message)) where repeatsFailures:
-            let isOwed = if case .approved = state(isOver: true) { true } else { false }
             // A person is asked anew, and about the arguments of the workflow.
-            self = Self(
-                wanted: wanted, failureDespiteApproval: isOwed ? failureDespiteApproval ?? message : nil,
-                awaitedRun: awaitedRun, attempt: attempt, generation: generation + (anew ? 1 : 0), batch: batch,
-                basis: basis, keyPlace: keyPlace)
-            isResumed = true
+            var next = Self(wanted: wanted, basis: basis, batch: batch, isResumed: true, keyPlace: keyPlace)
+            next.attempts.count = attempts.count
+            next.attempts.generation = attempts.generation + (anew ? 1 : 0)
+            next.attempts.awaitedRun = attempts.awaitedRun
+            if case .approved(let failure) = state(isOver: true) {
+                next.approval.verdict = .lapsed(failure: failure ?? message)
+            }
+            self = next
         case .ended(.unknown(let message)): stage = .uncertain(message)
-        case .asking(let question):
+        case .asking(let question, _):
             if case .unknownOutcome(let message) = question.reason {
                 stage = .uncertain(message)
             } else {
@@ -76,9 +81,9 @@ extension CallTable.Call {
             }
         case .deferred(.run):
             // The end of the run has cancelled its child, which a new generation resumes.
-            isAbandoned = true
-            generation += 1
-        case .deferred(.job): isAbandoned = true
+            attempts.isAbandoned = true
+            attempts.generation += 1
+        case .deferred(.job): attempts.isAbandoned = true
         case .ready, .decided, .begun, .deferred(.until), .retrying, .lookingUp, .uncertain, .ended: break
         }
     }

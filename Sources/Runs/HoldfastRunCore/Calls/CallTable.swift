@@ -1,125 +1,10 @@
-package import HoldfastRuntime
+import HoldfastRuntime
 
 /// The calls of a run, computed from the events of its journal: an agent's turns, or a workflow's steps.
 ///
 /// The table does not depend on the tools, so a run can continue although its tools have changed. `CallTable+Actions`
 /// decides what happens to a call next, and ``CallExecutor`` does it.
 package struct CallTable: Sendable {
-    package enum Stage: Sendable, Hashable {
-        case ready
-        case asking(RunQuestion)
-        /// A person has answered, and nothing has followed from it yet.
-        case decided(RunDecision)
-        /// An attempt has begun, and no outcome is recorded.
-        case begun
-        case deferred(ToolWait)
-        /// An attempt had an unknown outcome, and the next one begins at this time.
-        case retrying(WallTime)
-        /// The outcome is unknown, and the other side is asked about it.
-        case lookingUp(LookUpPlan)
-        /// The run ended while the outcome was unknown, and somebody has resumed it. A person must decide.
-        case uncertain(String)
-        case ended(CallOutcome)
-    }
-
-    package struct Call: Sendable, Hashable {
-        package internal(set) var wanted: ToolCall
-        package var stage: Stage = .ready
-        /// The arguments that a person gave instead, for all attempts.
-        package var edited: JSONValue?
-        package internal(set) var isApproved: Bool = false
-        /// Whether a person has denied the call, or its repetition.
-        var isDeclined = false
-        /// Why the call has failed after an approval, if it has been opened again since.
-        var failureDespiteApproval: String?
-        /// Nil until an attempt begins that the journal marks as an effect.
-        var effect: EffectAttempt?
-        /// The run for whose end the call has waited.
-        var awaitedRun: String?
-        /// The number of the last attempt, or 0.
-        package var attempt: Int = 0
-        /// How often the call was repeated on purpose, see ``ToolContext/generation``.
-        package var generation: Int = 0
-        /// The attempts with an unknown outcome since a person last decided.
-        package var failures: Int = 0
-        /// When the first of them ended.
-        var firstFailure: WallTime?
-        /// When the other side may first have seen the key, since a person last decided.
-        var firstAttempt: WallTime?
-        var lastAttempt: WallTime?
-        /// Whether a worker died or stopped in the middle of an attempt.
-        package var wasInterrupted: Bool = false
-        /// The number of these attempts since a person last decided.
-        var interruptions: Int = 0
-        package var hadUnknownOutcome: Bool = false
-        /// Whether a person or a look-up has allowed another attempt after the last of these doubts.
-        var isCleared: Bool = false
-        /// Whether the run ended while the call waited, so that nothing follows its job or its run any more.
-        package var isAbandoned: Bool = false
-        package var observation: CallObservation?
-        /// See ``NameArguments/function``.
-        package var nameValues: [String: JSONValue]?
-        /// Why the call waits before its next attempt, and how often it has waited.
-        package var blockage: Blockage?
-        package var blockages: Int = 0
-        /// The conflict that ended the call, or about which a person is asked.
-        var conflict: Conflict?
-        /// Whether a person has allowed another attempt in spite of a conflict.
-        package var isConflictAccepted: Bool = false
-        /// Nil until the table has the call.
-        var history: ConflictHistory.Record?
-        /// Whether the call had failed, and is made again because its run was resumed.
-        var isResumed: Bool = false
-        /// Whether the call's last question came before any other step of it, so that it may yet need its permission.
-        var wasAskedFirst: Bool = false
-        /// The index of the first call that was asked for together with this one.
-        var batch: Int = 0
-        /// Whether the workflow's code no longer waits for the call.
-        package var isWithdrawn: Bool = false
-        /// The run's reads when the call was asked for, if other branches may have read more since.
-        package var basis: ReadSet?
-        package var lookUp: LookUpFacts = LookUpFacts()
-        /// Valid once the call has ended.
-        package var details: CallDetails = CallDetails(mayHaveTakenEffect: true)
-        package var controls = ControlFacts()
-        /// Set if a ``RunRewind`` has taken the step out of the run's history.
-        package var setAside: SetAside?
-        /// The step that was set aside, and whose outcome this one gets.
-        package var reusedPlace: CallPlace?
-        /// The place in the call's idempotency key, if that is not its own.
-        var keyPlace: CallPlace?
-
-        package var mayHaveTakenEffect: Bool {
-            outcome == nil ? attempt > 0 && !controls.isRolledBack : details.mayHaveTakenEffect
-        }
-
-        /// When the call can go on without anybody's help.
-        package var due: WallTime? {
-            if let blockage { return blockage.until }
-            switch stage {
-            case .asking(let question): return question.expires
-            case .retrying(let time), .deferred(.until(let time, _)): return time
-            case .lookingUp(let plan): return plan.due
-            default: return nil
-            }
-        }
-
-        /// Whether the call has ended without an effect after the code had cancelled it.
-        var isDropped: Bool { isWithdrawn && outcome != nil && !mayHaveTakenEffect }
-
-        var hasFailedUndecided: Bool {
-            switch outcome {
-            case .failed?, .unknown?: !details.isDecided
-            case .succeeded?, nil: false
-            }
-        }
-
-        /// The conflict for which the call has ended without an effect.
-        package var refusal: Conflict? { outcome != nil && !mayHaveTakenEffect ? conflict : nil }
-
-        package var outcome: CallOutcome? { if case .ended(let outcome) = stage { outcome } else { nil } }
-    }
-
     /// The caller that asks for the calls.
     package enum Caller: Sendable {
         /// A model reads failures and denials, and must never read an unknown outcome.
@@ -215,7 +100,7 @@ package struct CallTable: Sendable {
         guard let first = steps.last?.count else { return }
         let last: Int = steps.count - 1
         keepBases()
-        let calls = wanted.map { resolve(Call(wanted: $0, batch: first, basis: reads)) }
+        let calls = wanted.map { resolve(Call(wanted: $0, basis: reads, batch: first)) }
         steps[last] += calls
         openIndexes += first..<first + wanted.count
         for index in first..<first + wanted.count { register(index) }
@@ -256,7 +141,8 @@ package struct CallTable: Sendable {
 
     mutating func noteEffect(_ note: EffectNote, of event: RunEvent, at time: WallTime) {
         guard case .called(let place, _) = event, isOpen(place) else { return }
-        steps[place.step - 1][place.index].effect = EffectAttempt(note, at: place, time, edited: self[place].edited)
+        steps[place.step - 1][place.index].attempts.effect = EffectAttempt(
+            note, at: place, time, edited: self[place].approval.edited)
     }
 
     /// Lets calls begin although the run was cancelled: those that undo its steps.
@@ -271,17 +157,18 @@ package struct CallTable: Sendable {
         case .deferred(let place, let wait, let attempt):
             change(place) { call in
                 // Earlier releases repeated a call after an unknown outcome without an entry.
-                if attempt > call.attempt { call.doubt() }
-                (call.stage, call.attempt, call.isAbandoned) = (.deferred(wait), attempt, false)
-                if case .run(let run) = wait { call.awaitedRun = run }
+                if attempt > call.attempts.count { call.attempts.doubt = .unknown }
+                call.stage = .deferred(wait)
+                call.attempts.count = attempt
+                call.attempts.isAbandoned = false
+                if case .run(let run) = wait { call.attempts.awaitedRun = run }
             }
         case .retrying(let place, let due, _, _):
             change(place) { call in
-                call.doubt()
                 call.stage = .retrying(due)
-                if call.failures == 0 { call.firstFailure = time }
-                call.failures += 1
-                call.generation += 1
+                call.attempts.doubt = .unknown
+                call.attempts.series.addFailure(at: time)
+                call.attempts.generation += 1
             }
         case .lookUp(let place, let event):
             if case .found(lost: _?) = event.kind { hasLostCalls = true }
@@ -289,14 +176,7 @@ package struct CallTable: Sendable {
         case .asked(let place, let question):
             questionCounts[place] = max(questionCounts[place, default: 0] + 1, question.number)
             if !question.lostActivations.isEmpty { hasLostCalls = true }
-            change(place) { call in
-                if case .unknownOutcome = question.reason { call.doubt() }
-                // A switch or a cap may ask before an interrupted attempt is repeated.
-                if call.stage == .begun, question.control != nil { call.wasInterrupted = true }
-                if question.control?.followsRollback == true { call.rollBack() }
-                call.wasAskedFirst = call.stage == .ready
-                (call.stage, call.blockage) = (.asking(question), nil)
-            }
+            change(place) { $0.ask(question) }
             voidUnusedReservation(at: place)
         case .observed(let place, let observation):
             let author: Author = isOpen(place) ? author(of: place.index) : .root
@@ -316,12 +196,12 @@ package struct CallTable: Sendable {
         case .blocked(let place, let blockage):
             change(place) { ($0.blockage, $0.blockages) = (blockage, $0.blockages + 1) }
             voidUnusedReservation(at: place)
-        case .reserved(let place, let reservation?): change(place) { $0.controls.reservation = reservation }
+        case .reserved(let place, let reservation?): change(place) { $0.reservation = reservation }
         case .reserved(let place, nil): voidUnusedReservation(at: place)
         case .returned(let ids): voidReservations.removeAll { ids.contains($0.id) }
         case .conflicted(let place, let conflict):
             if isOpen(place) { reads.apply(conflict, by: author(of: place.index), in: answer(of: place.index, nil)) }
-            change(place) { $0.conflict = conflict }
+            change(place) { $0.conflict = .found(conflict) }
         case .decided(let place, let decision):
             change(place) { [caller] call in call.apply(decision, endsCall: caller == .model) }
         case .ended(let place, let outcome, let spent):
@@ -364,11 +244,11 @@ package struct CallTable: Sendable {
     /// A call that has not acted keeps no share of a cap while it waits, nor after its end.
     private mutating func voidUnusedReservation(at place: CallPlace) {
         guard place.step == steps.count, current.indices.contains(place.index),
-            let reservation = self[place].controls.reservation,
+            let reservation = self[place].reservation,
             !self[place].mayHaveTakenEffect || self[place].details.didNothing
         else { return }
         voidReservations.append(reservation)
-        steps[place.step - 1][place.index].controls.reservation = nil
+        steps[place.step - 1][place.index].reservation = nil
     }
 
     /// Changes an open call. Entries about other calls are ignored.
@@ -432,7 +312,9 @@ package struct CallTable: Sendable {
             calls[index].reopen(repeatsFailures: true, anew: !rules.doubtsFailures)
             calls[index].isWithdrawn = false
             // A cancellation may come before the next attempt, and must not report a doubt.
-            if !call.mayHaveTakenEffect { calls[index].controls.isRolledBack = true }
+            if !call.mayHaveTakenEffect, calls[index].attempts.doubt == .none {
+                calls[index].attempts.doubt = .rolledBack
+            }
         }
         append(calls)
     }

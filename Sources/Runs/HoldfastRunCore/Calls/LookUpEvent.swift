@@ -48,8 +48,6 @@ package struct LookUpFacts: Sendable, Hashable {
     var nextSender: String?
     /// Whether an attempt before the last one may still land.
     var hasEarlierDoubt: Bool = false
-    /// The attempts that a look-up has shown to be without effect, since a person last decided.
-    var absences: Int = 0
     var isFound: Bool = false
 }
 

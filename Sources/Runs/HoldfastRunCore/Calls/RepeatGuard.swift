@@ -48,7 +48,7 @@ package struct RepeatGuard: Sendable {
     private static func calls(of tool: AnyTool, _ calls: ArraySlice<CallTable.Call>, step: Int) -> [(JSONValue, Twin)] {
         calls.enumerated().flatMap { index, call -> [(JSONValue, Twin)] in
             guard call.wanted.tool == tool.name, let twin = Twin(call, at: CallPlace(step: step, index: index)),
-                let given = call.edited ?? (try? JSONValue(text: call.wanted.givenArguments))
+                let given = call.approval.edited ?? (try? JSONValue(text: call.wanted.givenArguments))
             else { return [] }
             return [((try? tool.parameters.checked(given)) ?? given, twin)]
         }

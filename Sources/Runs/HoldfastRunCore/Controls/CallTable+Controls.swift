@@ -1,13 +1,3 @@
-/// The approvals and the reservation that a call has got from the switches and caps so far.
-package struct ControlFacts: Sendable, Hashable {
-    /// The ``ControlQuestion/waives`` of the questions that a person has approved.
-    var waived: Set<String> = []
-    var approvedRows: RowCounts?
-    /// Whether all attempts so far were rolled back.
-    var isRolledBack: Bool = false
-    package internal(set) var reservation: CapReservation?
-}
-
 /// The part of a question that comes from a switch, a cap, a strict read or a bug in an approved call.
 package struct ControlQuestion: Sendable, Hashable {
     /// The switch or the cap that an approval sets aside for this call.
@@ -91,7 +81,7 @@ extension CallTable {
     /// Keeps an approved call open although a bug has rolled it back, so that an operator can make it after the repair.
     /// - Returns: nil if nobody has approved the call, or if the code no longer waits for it.
     package func question(afterDefect message: String, _ index: Int, _ order: CallOrder) -> JournalEvent? {
-        guard self[index].isApproved, !self[index].isWithdrawn else { return nil }
+        guard self[index].approval.isGiven, !self[index].isWithdrawn else { return nil }
         var question = question(index, order, .permission)
         question.note =
             "The approved call has failed, and nothing was changed: \(message.prefix { $0 != "\n" }). Approve it "
@@ -112,7 +102,7 @@ extension CallTable {
         switch one.setting {
         case .allow: return nil
         case .ask:
-            if self[index].controls.waived.contains(Self.askingSwitch) { return nil }
+            if self[index].approval.waived.contains(Self.askingSwitch) { return nil }
             let note: String = "An operator wants to be asked about the effects of \(one.scope)."
             return .record(ask(ControlQuestion(waives: Self.askingSwitch), note, index, order))
         // A refusal says that nothing happened, so a call that may be under way waits instead.
@@ -128,10 +118,10 @@ extension CallTable {
     private func ruling(
         of caps: [EffectCap], on index: Int, _ order: CallOrder, in context: RunContext
     ) -> ControlRuling {
-        let facts: ControlFacts = self[index].controls
+        let approval = self[index].approval
         var claims: [CapClaim] = []
         for cap in caps {
-            let isWaived: Bool = facts.waived.contains(cap.waiver)
+            let isWaived: Bool = approval.waived.contains(cap.waiver)
             do throws(EffectCap.Uncountable) {
                 if cap.measure != .rows {
                     var claim: CapClaim = try cap.claim(completeArguments(of: index, order), context)
@@ -148,7 +138,7 @@ extension CallTable {
             }
         }
         let tightest: EffectCap? = caps.filter { $0.measure == .rows }.min { $0.most < $1.most }
-        return .begin(claims, tightest.map { RowCheck($0, approved: facts.approvedRows) })
+        return .begin(claims, tightest.map { RowCheck($0, approved: approval.rows) })
     }
 
     private func ask(_ control: ControlQuestion, _ note: String, _ index: Int, _ order: CallOrder) -> JournalEvent {

@@ -261,8 +261,8 @@ extension CallTable.Call {
     var json: JSONValue {
         guard case .object(var members) = wanted.json else { return .null }
         members["conflict"] = refusal?.json
-        members["edited"] = edited
-        members["child"] = awaitedRun.map(JSONValue.string)
+        members["edited"] = approval.edited
+        members["child"] = attempts.awaitedRun.map(JSONValue.string)
         members["setAside"] = setAside.map { $0 == .reusable ? "reusable" : "discarded" }
         guard let outcome else { return .object(members) }
         members.merge(details.members(for: outcome)) { own, _ in own }
@@ -272,9 +272,9 @@ extension CallTable.Call {
     init(_ reader: RunReader) throws(RunError) {
         self.init(wanted: try reader.call(), stage: .ended(try CallOutcome(reader)))
         details = CallDetails(stored: reader.json)
-        edited = reader.json["edited"]
-        awaitedRun = reader.json["child"]?.string
-        conflict = reader.json["conflict"].map(Conflict.init)
+        approval.edited = reader.json["edited"]
+        attempts.awaitedRun = reader.json["child"]?.string
+        conflict = reader.json["conflict"].map { .found(Conflict($0)) } ?? .none
         setAside = reader.json["setAside"].map { $0 == "reusable" ? .reusable : .discarded }
     }
 }

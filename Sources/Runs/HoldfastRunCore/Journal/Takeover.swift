@@ -35,7 +35,8 @@ package struct Takeover: Sendable {
         for (position, steps) in kept.enumerated() {
             for index in steps.indices where state.calls.contains(CallPlace(step: position + 1, index: index)) {
                 request.steps?[position][index].wanted.isUndoable = state.calls.steps[position][index].wanted.isUndoable
-                request.steps?[position][index].awaitedRun = state.calls.steps[position][index].awaitedRun
+                request.steps?[position][index].attempts.awaitedRun =
+                    state.calls.steps[position][index].attempts.awaitedRun
             }
         }
         guard earlierEnd == nil, let earlier = state.request, earlier.parent != nil || isParked && !kept.isEmpty else {
@@ -60,5 +61,7 @@ extension StepState {
     }
 
     /// The name of a step whose function may be having its effect now.
-    package var runningEffect: String? { calls.current.first { $0.stage == .begun && $0.effect != nil }?.wanted.tool }
+    package var runningEffect: String? {
+        calls.current.first { $0.stage == .begun && $0.attempts.effect != nil }?.wanted.tool
+    }
 }

@@ -52,7 +52,7 @@ extension CallTable {
         if let blockage = call.blockage { return blockage.obstacle == .outage }
         guard case .retrying = call.stage else { return false }
         // One failure is often only a connection that has gone stale.
-        return call.failures > 1 && (order.tool.rules.retry ?? order.retry).waitsForServer
+        return call.attempts.series.failures > 1 && (order.tool.rules.retry ?? order.retry).waitsForServer
     }
 }
 

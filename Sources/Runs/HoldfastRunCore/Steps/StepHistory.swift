@@ -131,8 +131,9 @@ extension CallTable.Call {
     package var copy: Self {
         var wanted: ToolCall = wanted
         wanted.isUndoable = false
-        var copy = Self(wanted: wanted, stage: stage, conflict: refusal, details: details, setAside: setAside)
-        copy.edited = edited
+        var copy = Self(wanted: wanted, stage: stage, details: details, setAside: setAside)
+        copy.conflict = refusal.map { .found($0) } ?? .none
+        copy.approval.edited = approval.edited
         return copy
     }
 }

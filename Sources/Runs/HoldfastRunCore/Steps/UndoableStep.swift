@@ -9,7 +9,7 @@ package struct UndoableStep: Sendable {
 
     init?(_ made: CallTable.Call, at place: CallPlace) {
         guard made.wanted.isUndoable, made.setAside == nil else { return nil }
-        (self.place, call, changedArguments) = (place, made.wanted, made.edited)
+        (self.place, call, changedArguments) = (place, made.wanted, made.approval.edited)
         guard case .succeeded(let stored)? = made.outcome else {
             if made.wanted.isUndoneInDoubt, made.mayHaveTakenEffect { return }
             return nil

@@ -144,7 +144,7 @@ import Testing
             .ended(place, .failed("killed"), spent: TokenUsage()), .reopened(turns: 1, by: ""),
         ]
         for event in events { state.apply(event, at: WallTime(microseconds: 0)) }
-        #expect(state.calls[0].generation == (isOfEarlierRelease ? 0 : 1))
+        #expect(state.calls[0].attempts.generation == (isOfEarlierRelease ? 0 : 1))
     }
 
     @Test func aRefusalThatCoversAllAttemptsIsAFailure() async throws {

@@ -53,7 +53,7 @@ extension CallOrder {
         let policy: CallRetry = tool.rules.retry ?? retry
         // A deployment loses workers too, and is no reason to ask a person.
         guard tool.effect != .pure, policy.whenExhausted != .askHuman else { return false }
-        return call.failures + call.interruptions + 1 >= policy.attempts
+        return call.attempts.series.failures + call.attempts.series.interruptions + 1 >= policy.attempts
     }
 
     /// When the call's next attempt begins after an unknown outcome. Nil if none follows.
@@ -61,9 +61,9 @@ extension CallOrder {
         of call: CallTable.Call, after outcome: ToolOutcome, by caller: CallTable.Caller, _ runtime: any Runtime
     ) -> WallTime? {
         let now: WallTime = runtime.wallTime
-        let first: WallTime = call.failures == 0 ? now : call.firstFailure ?? now
+        let first: WallTime = call.attempts.series.failures == 0 ? now : call.attempts.series.firstFailure ?? now
         let failure: FailedAttempt = FailedAttempt(
-            number: call.failures + 1,
+            number: call.attempts.series.failures + 1,
             elapsed: .microseconds(now.microseconds - first.microseconds), cause: outcome.cause,
             isForModel: caller == .model)
         return tool.rules.pause(after: failure, usual: retry, runtime: runtime).map { now.advanced(by: $0) }
