@@ -71,6 +71,7 @@ package enum ArchiveScripts {
     ///   from before the archive, which the archive's age replaces.
     /// - `rests(kind, name, cutoff)`: whether an item may move. Live runs must not need the archive.
     private static let rules: String = """
+        \(UndoRetention.rulesLua)
         local function isLive(id)
           local status = id and id ~= '' and call('HGET', run(id), $run.status)
           return status and not over[status]
@@ -79,10 +80,10 @@ package enum ArchiveScripts {
           local life = -1
           for _, key in ipairs({ select(2, keysOf(kind, name)) }) do life = math.max(life, call('PTTL', key)) end
           if life < 0 or kind ~= 'run' then return life, false end
-          local known = record(run(name), $run.keep, $run.updated, $run.status, $run.latest)
+          local known = record(run(name), $run.keep, $run.updated, $run.status, $run.latest, $run.lifetime)
           return life, known.keep == '\(AgentRuns.usualRetention.wholeSeconds)' and not known.latest
             and tonumber(known.updated) <= tonumber(field(archive, 'since'))
-            and not call('ZSCORE', expiring, known.status .. ':' .. name)
+            and (known.lifetime == known.keep .. ' -1' or not call('ZSCORE', expiring, known.status .. ':' .. name))
         end
         local function rests(kind, name, cutoff)
           if kind == 'map' then return true end
@@ -92,7 +93,7 @@ package enum ArchiveScripts {
           end
           local known = record(run(name), $run.status, $run.updated, $run.parent, $run.latest, $run.agent)
           if not over[known.status] or known.updated * 1000 >= cutoff then return false end
-          if isLive(known.parent) or isLive(known.latest) then return false end
+          if isLive(known.parent) or isLive(known.latest) or isNeeded(name) then return false end
           for _, child in ipairs(call('SRANDMEMBER', $runKey.children(name), 5)) do
             if isLive(child) then return false end
           end

@@ -75,7 +75,8 @@ extension AgentRuns {
             if let value = try await look() { return value }
             if record.status.isOver {
                 if try await latest(of: run) != newest { continue }
-                throw RunError.wrongState("the run \(newest) is \(record.status.rawValue), without \(missing)")
+                throw try await store.holding(newest).refusal(
+                    ofEnded: newest, otherwise: "the run \(newest) is \(record.status.rawValue), without \(missing)")
             }
             if client.runtime.now >= deadline { return nil }
             // After a failure, the next look reports it.

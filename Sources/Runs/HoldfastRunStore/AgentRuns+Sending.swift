@@ -59,7 +59,9 @@ extension AgentRuns {
         }
         switch reply.text {
         case "none": throw Self.notFound(run)
-        case "over": throw .wrongState("the run \(run) is over: start another one in its thread")
+        case "over":
+            throw try await store.refusal(
+                ofEnded: run, otherwise: "the run \(run) is over: start another one in its thread")
         case "full": throw .wrongState("the run \(run) takes no more events: \(RunJournal.fullReason)")
         default: return reply.text == "ok"
         }

@@ -48,6 +48,31 @@ import Testing
         }
     }
 
+    @Test func aWorkflowThatAnAgentHasCalledIsUndoneBetweenTheAgentsOwnCalls() async throws {
+        try await TestCluster.with { cluster in
+            let flight = Workflow("flight") { (run, _: Int) in try await run.call(book, ["seat": 2]) }
+            let fly = AnyTool.agent(name: "fly", description: "Books a flight.", agent: "flight", runs: cluster.runs)
+            let script = """
+                {"turns": [{"calls": [{"tool": "book", "arguments": {"seat": 1}}]},
+                  {"calls": [{"tool": "fly", "arguments": {"input": "0"}}]},
+                  {"calls": [{"tool": "book", "arguments": {"seat": 3}}]}, {"say": "Done."}]}
+                """
+            let clerk = Agent(model: try ScriptedModel(json: script), tools: try ToolSet([book, fly]))
+            let ask = AnyTool.agent(name: "ask", description: "Asks.", agent: "clerk", runs: cluster.runs)
+            let trip = Workflow("trip") { (run, _: Int) -> Int in
+                _ = try await run.call(ask, ["input": "Book."])
+                throw ToolError.refused("no room")
+            }
+            var handlers = HandlerRegistry()
+            cluster.runs.serve(in: &handlers, workflows: trip, flight, agent: { $0.agent == "clerk" ? clerk : nil })
+            let end = try await cluster.withWorker(handlers) {
+                try await cluster.end(of: trip.start(0, on: cluster.runs).id)
+            }
+            #expect(log.all == ["book 1", "book 2", "book 3", "unbook 3", "unbook 2", "unbook 1"])
+            #expect(end.unfinished.isEmpty)
+        }
+    }
+
     @Test func theCallOfAnAgentWithARunOfItsOwnIsListed() async throws {
         try await TestCluster.with { cluster in
             let clerk = try clerk()

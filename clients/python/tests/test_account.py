@@ -1,5 +1,7 @@
 """What a tree of runs has done is undone or listed, whichever way out an operator takes."""
 
+import contextlib
+
 import pytest
 from support import LEASE, PATIENCE, eventually, store, until_waiting, worker
 
@@ -31,16 +33,24 @@ class Trips:
         return handle
 
 
-@pytest.mark.parametrize("has_operator_undone", [False, True])
-def test_the_booking_of_a_completed_child_is_undone_once(controls, name, has_operator_undone):
+def test_only_its_parent_undoes_the_booking_of_a_completed_child(controls, name):
     trips = Trips(name)
     with worker(trips.trip, trips.flight):
         handle = trips.until_booked()
-        if has_operator_undone:
-            controls.undo(controls.plan_undo(tool=name)).result(PATIENCE)
+        assert f"the run {handle.id} would undo it" in controls.plan_undo(tool=name).items[0].reason
         handle.send("hotel", False)
         assert (handle.wait(PATIENCE).unfinished, trips.books) == ([], [])
     assert [effect.state for effect in controls.list(tool=name).effects] == ["undone"]
+
+
+def test_a_booking_that_an_operator_of_an_earlier_release_has_undone_is_not_undone_again(client, name):
+    trips = Trips(name)
+    with worker(trips.trip, trips.flight):
+        handle = trips.until_booked()
+        trips.books.remove("12A")
+        store("HSET", f"rq:hf:run:{client.runs(parent=handle.id)[0].id}", "undos", '{"1:0": "done"}')
+        handle.send("hotel", False)
+        assert (handle.wait(PATIENCE).unfinished, trips.books) == ([], [])
 
 
 @pytest.mark.parametrize("has_completed", [False, True])
@@ -65,7 +75,12 @@ def test_a_failed_undo_in_a_child_stops_the_earlier_ones_until_the_run_is_resume
         handle = trip.start()
         eventually(lambda: "hotel" in str(client.journal(handle.id)[-1]) if has_completed else "booked" in log)
         handle.cancel()
-        assert (handle.wait(PATIENCE).not_undone, log) == (["pay"], ["paid", "booked", "refused"])
+        assert (handle.wait(PATIENCE).not_undone, log) == (["pay", "book"], ["paid", "booked", "refused"])
+        (listed,) = [run for run in client.unfinished() if run.name.startswith(name)]
+        assert (listed.id, listed.work[0].action) == (handle.id, f"holdfast agent resume --detach {handle.id}")
+        assert "the airline is closed" in listed.work[1].reason
+        with pytest.raises(hf.WrongState, match="would repeat effects that stay"):
+            client.fork(handle, at=0)
         client.resume(handle.id)
         assert (handle.wait(PATIENCE).unfinished, log[3:]) == ([], ["unbooked", "refunded"])
 
@@ -129,7 +144,13 @@ def test_a_fork_ends_its_original_which_lists_what_the_fork_has_not_kept(client,
         original = trips.until_booked()
         fork = client.fork(original, at=1)
         assert (original.info().status, original.info().not_undone) == ("cancelled", [name])
-        for way_out in (lambda: client.resume(original), lambda: client.fork(original, at=1)):
+        (debt,) = original.info().unfinished
+        assert debt.action == f"holdfast effects undo {debt.effect}"
+        for way_out in (
+            lambda: client.resume(original),
+            lambda: client.fork(original, at=1),
+            lambda: original.send("hotel", True),
+        ):
             with pytest.raises(hf.WrongState, match=f"fork {fork.id} has replaced it"):
                 way_out()
         assert not original.cancel()
@@ -139,7 +160,7 @@ def test_a_fork_ends_its_original_which_lists_what_the_fork_has_not_kept(client,
 
 
 @pytest.mark.parametrize("answer", ["none", "approved"])
-def test_a_debt_outlasts_resumes_and_cancellations(client, name, answer):
+def test_a_cancellation_withdraws_an_approval_but_settles_no_doubt(client, name, answer):
     def pay():
         raise hf.Refused("locked") if answer == "approved" else ConnectionError
 
@@ -152,8 +173,24 @@ def test_a_debt_outlasts_resumes_and_cancellations(client, name, answer):
     # A worker without the code ends the run before it asks again.
     handle.cancel()
     with worker(hf.Workflow(lambda run: None, name=f"{name}-other")):
-        kinds = [work.kind for work in eventually(lambda: handle.info().unfinished)]
-    assert kinds == ["approved_call" if answer == "approved" else "unknown_outcome"]
+        kinds = [work.kind for work in handle.wait(PATIENCE).unfinished]
+    assert kinds == ([] if answer == "approved" else ["unknown_outcome"])
+
+
+def test_an_approved_call_stays_a_debt_when_a_deadline_ends_its_run(client, name):
+    def pay():
+        raise hf.Refused("locked")
+
+    def order(run):
+        with contextlib.suppress(hf.StepFailed):
+            run.step(pay, approve=True)
+        run.receive("never")
+
+    with pytest.raises(hf.RunWaiting):
+        (workflow := hf.Workflow(order, name=name, limits=hf.Limits(deadline=3))).run(id=name)
+    client.approve(*client.questions(name))
+    with worker(workflow):
+        assert [work.kind for work in eventually(lambda: client.info(name).unfinished)] == ["approved_call"]
 
 
 WAITS = {

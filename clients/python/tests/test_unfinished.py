@@ -110,9 +110,14 @@ def test_a_dismissal_counts_only_for_the_end_that_the_person_has_seen(client, na
 
 @pytest.mark.parametrize("how", ["expired", "deleted"])
 def test_a_note_without_data_outlives_its_run(client, name, how):
-    shop = Shop(name)
-    with hf.Client(keep_for=3600 if how == "expired" else None) as own, worker(shop.fulfil, client=own):
-        shop.cancelled_order(client=own)
+    def charge():
+        raise ConnectionError
+
+    order = hf.Workflow(lambda run: run.step(charge), name=name)
+    with hf.Client(keep_for=3600 if how == "expired" else None) as own, worker(order, client=own):
+        until_waiting(handle := own.start(name, id=name))
+        handle.cancel()
+        handle.wait(PATIENCE)
     if how == "deleted":
         assert "has unfinished work" in command("agent", "delete", name).stdout
     else:
@@ -120,7 +125,8 @@ def test_a_note_without_data_outlives_its_run(client, name, how):
             assert 0 < store("TTL", key) <= 3600 and store("PEXPIRE", key, "1")
     eventually(lambda: client.info(name) is None)
     (note,) = [run for run in client.unfinished() if run.id == name]
-    assert (note.exists, note.work) == (False, [hf.UnfinishedWork("undo", "", "", "")] * 2)
+    action = f"find out whether it has taken effect, then: holdfast agent dismiss {name}"
+    assert (note.exists, note.work) == (False, [hf.UnfinishedWork("unknown_outcome", "", "", "", action=action)])
     assert "charge" not in store("HGET", "rq:hf:unfinished:notes", name) and client.dismiss(name)
 
 

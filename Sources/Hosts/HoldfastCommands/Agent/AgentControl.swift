@@ -87,10 +87,12 @@ struct AgentCancel: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let wasLive = try await connection.withAgentRuns {
-            try await $0.cancel(id, reason: reason, by: ConnectionOptions.person)
+        let refusal = try await connection.withAgentRuns { runs -> String? in
+            if try await runs.cancel(id, reason: reason, by: ConnectionOptions.person) { return nil }
+            return try await runs.store.holding(id).refusal(ofEnded: id, otherwise: "\(id) had already ended")
+                .description
         }
-        try output.done(wasLive ? "cancelling \(id)" : "\(id) had already ended", ["cancelling": wasLive])
+        try output.done(refusal ?? "cancelling \(id)", ["cancelling": refusal == nil])
     }
 }
 

@@ -115,17 +115,20 @@ struct AgentDelete: AsyncParsableCommand {
         }
     }
 
-    /// Whether a run above this one stays, and can still go on. It would start a missing child again.
+    /// Whether an undo needs the run, or a run above stays that can still go on. That one would start it again.
     private static func isNeeded(_ run: RunInfo, beside filter: RunFilter, _ runs: AgentRuns) async throws -> Bool {
+        func goesToo(_ other: RunInfo) -> Bool {
+            filter.statuses.contains(other.status) && (filter.agents.isEmpty || filter.agents.contains(other.agent))
+                && other.updated.microseconds < filter.until?.microseconds ?? 0
+        }
+        if let keeper = try await runs.effects.keeper(of: run.id) {
+            guard !keeper.owesUndo, let above = try await runs.info(keeper.run), goesToo(above) else { return true }
+        }
         var (above, seen): (String?, Set<String>) = (run.parent, [])
         while let id = above, seen.insert(id).inserted, let parent = try await runs.info(id),
             parent.status != .completed
         {
-            let goesToo: Bool =
-                filter.statuses.contains(parent.status)
-                && (filter.agents.isEmpty || filter.agents.contains(parent.agent))
-                && parent.updated.microseconds < filter.until?.microseconds ?? 0
-            if !goesToo { return true }
+            if !goesToo(parent) { return true }
             above = parent.parent
         }
         return false

@@ -8,8 +8,8 @@ struct AgentUnfinished: AsyncParsableCommand {
         commandName: "unfinished", abstract: "List the work that ended runs still owe, oldest first.",
         discussion: """
             A run owes an approved call that it has not made, a compensation (undo) that has failed, a call whose \
-            outcome is unknown, and the work that an undone step has started. It stays in this list, also after its \
-            retention, until the work is done or you dismiss it.
+            outcome is unknown, and the work that an undone step has started. It stays in this list, with the action \
+            that settles it, until the work is done or you dismiss it.
 
             Examples:
               holdfast agent unfinished
@@ -49,13 +49,13 @@ struct AgentUnfinished: AsyncParsableCommand {
         }
         if output.quiet { return try runs.forEach { try Output.standard.line(Output.standard.shown($0.id)) } }
         if runs.isEmpty { return try output.remark("No run has unfinished work.") }
-        var table = Table(["run", "agent", "ended", "unfinished", "why"])
+        var table = Table(["run", "agent", "ended", "unfinished", "why", "to settle it"])
         let now = LiveRuntime().wallTime
         for run in runs {
             for work in run.work {
                 table.add([
                     .init(run.id), .init(run.agent), .init("\(run.ended.ago(now)) ago"), .init(work.summary),
-                    .init(run.exists ? work.reason : "the run's data is deleted"),
+                    .init(run.exists ? work.reason : "the run's data is deleted"), .init(work.action ?? ""),
                 ])
             }
         }

@@ -54,6 +54,7 @@ extension UnfinishedRun {
         "properties": [
             "kind": ["type": "string", "description": "approved_call, undo, unknown_outcome or started_work."],
             "tool": ["type": "string"], "arguments": ["type": "string"], "reason": ["type": "string"],
+            "action": ["type": "string", "description": "What a person can do now to settle the work."],
         ],
     ]
 }

@@ -44,8 +44,9 @@ extension CallExecutor {
         finished.apply(last, at: runtime.wallTime)
         let memory = try await memory(finished)
         var marks = state.calls.openQuestions.map(EntryMark.closesQuestion) + marks
-        if case let keys = state.settledKeys, !keys.isEmpty { marks.append(.settles(keys)) }
+        if case let keys = state.settledKeys(of: run), !keys.isEmpty { marks.append(.settles(keys)) }
         if !end.unfinished.isEmpty { marks.append(.owes(end.unfinished)) }
+        if state.request?.parent != nil, state.hasEffectsWithUndos { marks.append(.isUndoable) }
         var events: [(event: RunEvent, marks: [EntryMark])] = [(last, marks)]
         if let carried = try await carriedReads(at: end, isRemembered: memory != nil) { events.insert(carried, at: 0) }
         let answer: RunJournal.Answer = try await journal.finish(

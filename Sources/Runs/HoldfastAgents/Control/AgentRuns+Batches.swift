@@ -33,7 +33,10 @@ extension AgentRuns {
             do throws(RunError) {
                 switch action {
                 case .continue: try await reopen(id, by: by)
-                case .cancel: if try await !cancel(id, by: by) { throw .wrongState("the run \(id) is over") }
+                case .cancel:
+                    if try await !cancel(id, by: by) {
+                        throw try await store.holding(id).refusal(ofEnded: id, otherwise: "the run \(id) is over")
+                    }
                 case .delete: try await delete(id)
                 }
                 batch.done.append(id)

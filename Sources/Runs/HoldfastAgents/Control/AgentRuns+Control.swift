@@ -10,14 +10,20 @@ extension AgentRuns {
     /// - Throws: ``RunError``
     @discardableResult
     public func cancel(_ run: String, reason: String = "", by: String = "") async throws(RunError) -> Bool {
+        try await cancel(run, reason: reason, by: by, isDeliberate: true)
+    }
+
+    /// - Parameter isDeliberate: False if the cancellation only follows from something else.
+    @discardableResult
+    func cancel(_ run: String, reason: String, by: String, isDeliberate: Bool) async throws(RunError) -> Bool {
         if let recorder = ClientCall.recorder {
             return try await recorder.record("run.cancel", ["run": .string(run)]) { _ in
-                try await cancel(run, reason: reason, by: by)
+                try await cancel(run, reason: reason, by: by, isDeliberate: isDeliberate)
             }
         }
-        var found = try await store.holding(run).cancel(run, reason: reason, by: by)
+        var found = try await store.holding(run).cancel(run, reason: reason, by: by, isDeliberate: isDeliberate)
         if found == nil, await relayFromOutboxes(run, holds: true) {
-            found = try await store.holding(run).cancel(run, reason: reason, by: by)
+            found = try await store.holding(run).cancel(run, reason: reason, by: by, isDeliberate: isDeliberate)
         }
         guard let status = found else { throw Self.notFound(run) }
         if status.isOver { return false }
@@ -44,7 +50,7 @@ extension AgentRuns {
         let newest = try await latest(of: run)
         guard let reason = try await obstacleAbove(newest), try await entries(of: newest).undoProgress == .notBegun
         else { return }
-        try await cancel(newest, reason: reason, by: by)
+        try await cancel(newest, reason: reason, by: by, isDeliberate: false)
         throw .wrongState(reason)
     }
 
@@ -86,7 +92,7 @@ extension AgentRuns {
     /// Deletes an ended run and its journal. Its thread forgets it, but the journals of later runs keep what they have
     /// read; ``erase(_:patience:by:)`` deletes those too.
     ///
-    /// - Throws: ``RunError``: `notFound`, `wrongState`, `store`.
+    /// - Throws: ``RunError``: `notFound`, `store`; `wrongState`, also if an undo may still need the run's record.
     public func delete(_ run: String) async throws(RunError) {
         if let recorder = ClientCall.recorder {
             return try await recorder.recordAct("run.delete", ["run": .string(run)]) { try await delete(run) }
@@ -97,6 +103,9 @@ extension AgentRuns {
             // An earlier call may have failed at the archive.
             try await store.settleTombstones()
             throw Self.notFound(run)
+        }
+        if record.status.isOver, let keeper = try await effects.keeper(of: run) {
+            throw .wrongState("the run \(run) is not deleted, because \(keeper.reason)")
         }
         for undo in record.status.isOver ? try await effects.undoRuns(of: run) : [] { try await delete(undo.id) }
         if record.status.isOver, let thread = record.thread { try await store.forget(run, in: thread) }

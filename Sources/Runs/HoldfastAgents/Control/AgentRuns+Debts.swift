@@ -15,7 +15,7 @@ extension AgentRuns {
             for work in try await owed(byEnded: run, hasNote: notes[run.id] != nil) {
                 debts[run.id, default: []].append(work.summary)
                 // An operator needs the child's journal to undo its effect.
-                guard let child = work.effect.flatMap(Self.run(ofCall:)) else { continue }
+                guard let child = work.effect.flatMap(Self.run(ofCall:)), child != run.id else { continue }
                 debts[child, default: []].append("the run \(run.id) has not undone its call \(work.tool)")
             }
         }
@@ -34,6 +34,15 @@ extension AgentRuns {
                 continue
             }
             debts[run.id] = ["it is a part of the run \(above)"]
+        }
+        // The other runs of the owner are cancelled, and make their undos, before any record is deleted.
+        let parents = Dictionary(runs.map { ($0.id, $0.parent) }) { $1 }
+        func goes(_ id: String) -> Bool { parents[id] != nil && debts[id] == nil }
+        for run in runs where run.status.isOver && debts[run.id] == nil {
+            guard !sequence(first: run.id, next: { parents[$0] ?? nil }).prefix(runs.count + 1).allSatisfy(goes),
+                let keeper = try await effects.keeper(of: run.id), !goes(keeper.run)
+            else { continue }
+            debts[run.id] = [keeper.reason]
         }
         return debts
     }

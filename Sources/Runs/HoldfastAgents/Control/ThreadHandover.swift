@@ -43,7 +43,7 @@ package struct ThreadHandover: Sendable {
             case .wait: try await awaitChange(of: run, after: record.entries)
             case .cancel:
                 let reason: String = "its user has sent another message in place of an approval"
-                try await runs.cancel(run, reason: reason, by: person)
+                try await runs.cancel(run, reason: reason, by: person, isDeliberate: false)
                 return nil
             case let action: return action
             }

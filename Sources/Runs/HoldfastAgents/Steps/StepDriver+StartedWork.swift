@@ -19,7 +19,8 @@ extension StepDriver {
             let wakes = executor.journal.wakes
             let started = try await runs.effects.account(of: Effects.Tree(starts))
             for run in started.toCancel {
-                try await runs.cancel(run, reason: "the step that has started it is undone", by: executor.run)
+                try await runs.cancel(
+                    run, reason: "the step that has started it is undone", by: executor.run, isDeliberate: false)
             }
             guard let awaited = started.toCancel.first else { return false }
             let reason = "the run \(awaited), which the step has started, must end before the undo"

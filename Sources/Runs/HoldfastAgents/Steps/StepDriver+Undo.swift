@@ -101,7 +101,7 @@ extension StepDriver {
         return order
     }
 
-    /// While a child had completed, an operator could undo its steps. Those must not be undone again.
+    /// Up to 0.8.0, an operator could undo the steps of a completed child while its parent went on.
     private func standInForOperator(at place: CallPlace) async throws(RunError) -> StepOrder? {
         guard executor.state.request?.parent != nil, try await executor.store.record(of: run)?.undos.isEmpty == false,
             let effect = try await runs.effects.withUndos(in: run).first(where: { $0.place == place }),

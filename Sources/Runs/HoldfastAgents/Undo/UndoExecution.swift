@@ -21,6 +21,7 @@ struct UndoExecution {
             } else {
                 do { try await undo(order, on: &driver) } catch { return SerialSteps.halted }
             }
+            if order.stopsPlan == true, !report.omitted.isEmpty { break }
         }
         return await steps.finish(RunEnd(.completed, reason: "completed", text: report.json.text), on: &driver)
     }
@@ -90,28 +91,18 @@ extension Effects {
     }
 
     /// Starts or resumes the one run that undoes an effect.
-    /// - Throws: `ToolWait` for that run, unless another plan has undone the effect.
+    /// - Throws: `ToolWait` for that run, unless the effect is undone already.
     fileprivate func startUndo(_ order: UndoOrder, by: String) async throws -> JSONValue {
         var restored: [String: NameRead] = [:]
         for (name, undo) in order.restoredBy {
             restored[name] = try await effects(of: undo).first { $0.state == .done }?.writtenVersions[name]
         }
         let found = try await effect(of: order)
-        if found?.undoMark == .done { return .null }
+        if found?.state == .undone { return .null }
         guard let effect = found, effect.state == .done, let request = effect.undoRequest(restored: restored) else {
             throw ToolError.refused("its run was deleted or has changed since the dry run")
         }
         if let remainder = try await account(startedBy: effect).remainder { throw ToolError.refused(remainder) }
-        if effect.undoMark != .begun {
-            // A run that is taken back reads this mark after it has begun to undo, so one of the two sees the other.
-            try await mark(effect.place, of: effect.run, as: .claimed)
-            if let undoer = try await account(of: effect.run)?.effects.first(where: { $0.id == effect.id })?.undoer,
-                undoer.run == effect.run
-            {
-                try await mark(effect.place, of: effect.run, as: .failed)
-                throw ToolError.refused("its run undoes it")
-            }
-        }
         // The run of another plan may be quicker in each of these two calls.
         var isNew = false
         do { isNew = try await runs.start(request, id: effect.undoRun, by: by).isNew } catch {

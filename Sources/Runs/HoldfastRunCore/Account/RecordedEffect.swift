@@ -65,6 +65,8 @@ public struct RecordedEffect: Sendable, Hashable {
     package var reportedRuns: [String] = []
     /// Whether the call has done nothing but start runs.
     package private(set) var onlyStarts: Bool = false
+    /// Why its own run has failed to undo it.
+    private(set) var undoFailure: String?
     /// Set once an operator's undo has begun.
     package var undoMark: UndoMark?
 
@@ -72,6 +74,12 @@ public struct RecordedEffect: Sendable, Hashable {
     public var id: String { "\(run):\(place)" }
     /// Whether its tool has declared an undo.
     public var hasUndo: Bool { note.undo != nil }
+
+    /// Whether it stays, or may, although its step or its tool has an undo.
+    package var mayNeedUndo: Bool { state != .undone && (isUndoable || hasUndo) }
+
+    /// Whether a plan has undone it, or has begun to.
+    package var isUndoneByPlan: Bool { undoMark == .done || undoMark == .begun }
 
     /// The id of the run that undoes it. There is only this one, so no effect is undone twice.
     package var undoRun: String { UndoOrder.idPrefix + RunNames.digest("\(id)@\(created.microseconds)").prefix(24) }
@@ -116,6 +124,7 @@ extension RecordedEffect {
             succeed(with: result, call.details)
         }
         if entry.state == .undone { state = .undone }
+        if case .undoFailed(let reason) = entry.state { undoFailure = reason }
     }
 
     /// The calls of a run that a switch holds.

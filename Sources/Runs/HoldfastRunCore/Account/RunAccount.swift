@@ -4,12 +4,13 @@ import HoldfastRuntime
 package struct RunAccount: Sendable {
     package let run: String
     package let request: RunRequest
+    let created: WallTime
     /// Nil while the run goes on.
     package let end: RunEnd?
     /// From the last call to the first.
     package var effects: [RecordedEffect] = []
-    /// Each with whether the run has gone on without its step.
-    package private(set) var children: [(id: String, isLeftOver: Bool)] = []
+    /// Each with the position of its step, and whether the run has gone on without that.
+    package private(set) var children: [(id: String, step: Int, isLeftOver: Bool)] = []
     /// The calls that a person has approved, and that the run has yet to make.
     package private(set) var pendingApprovedTools: [String] = []
     /// Whether the run undoes its steps, or has done so.
@@ -25,6 +26,7 @@ package struct RunAccount: Sendable {
         guard let first = entries.first, case .created(let request) = first.event else { return nil }
         self.run = run
         self.request = request
+        created = first.at
         end = if case .finished(let end)? = entries.last?.event { end } else { nil }
         steps = entries.runKind?.isCode == true ? StepState(replaying: entries) : StepState(callsOfAgent: entries)
         isUndoing = steps.undoing != nil
@@ -34,7 +36,7 @@ package struct RunAccount: Sendable {
         let approvers = Self.approvers(in: entries)
         for entry in steps.account(isOver: end != nil).reversed() {
             if let child = steps.child(at: entry.place, of: run) {
-                children.append((child, steps.calls[entry.place].setAside != nil))
+                children.append((child, entry.place.step, steps.calls[entry.place].setAside != nil))
             }
             guard var effect = RecordedEffect(entry, steps.calls, of: run, request, created: first.at) else { continue }
             effect.approvers = approvers[effect.place] ?? []
@@ -51,6 +53,17 @@ package struct RunAccount: Sendable {
 
     /// Whether the run has steps that it has yet to undo if it is taken back.
     var hasOpenUndos: Bool { undoProgress == .unfinished || undoProgress == .notBegun && !steps.undoable.isEmpty }
+
+    /// Whether the run is a workflow that may yet undo the effects of its children.
+    package var mayTakeBackChildren: Bool {
+        !isOfAgent && end?.status != .completed && (end == nil || undoProgress != .finished)
+    }
+
+    /// Whether the run has a step for this child, and has not gone on without that step.
+    package func hasStep(for child: RunAccount) -> Bool {
+        let first = child.request.link?.first ?? child.run
+        return children.contains { $0.id == first && !$0.isLeftOver }
+    }
 
     /// The names of the steps that a cancellation would undo.
     package var stepsToUndo: [String] { steps.undoable.map(\.call.tool) }

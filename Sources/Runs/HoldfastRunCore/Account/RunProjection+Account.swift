@@ -20,6 +20,14 @@ extension RunProjection {
         return entries
     }
 
+    /// Whether an effect stays that the run's journal could undo.
+    package var hasEffectsWithUndos: Bool {
+        account(isOver: true).contains { entry in
+            let call = calls[entry.place]
+            return entry.state.mayRemain && (call.wanted.isUndoable || call.attempts.effect?.note.undo != nil)
+        }
+    }
+
     /// The report of a run that has not completed.
     package func effects(isPure: (CallTable.Call) -> Bool) -> RunEffects {
         var effects = RunEffects()

@@ -6,7 +6,8 @@ extension RunProjection {
         guard let request else { return }
         if let effect = request.undoes {
             let tool = (try? JSONValue(text: request.input))?["tool"]?.string ?? ""
-            let work = UnfinishedWork(.undo, tool: tool, arguments: JSONValue.string(effect).text, reason: end.reason)
+            var work = UnfinishedWork(.undo, tool: tool, arguments: JSONValue.string(effect).text, reason: end.reason)
+            work.concern(effect: effect)
             return end.unfinished = end.status == .completed ? [] : [work]
         }
         var unmade: [UnfinishedWork] = []
@@ -17,20 +18,20 @@ extension RunProjection {
             guard call.wanted.role == nil else { continue }
             if let reason = reasonToUndo(entry, at: end) {
                 var work = UnfinishedWork(.undo, call, reason: reason)
-                work.key = call.attempts.effect.map { UnfinishedWork.key(ofEffect: "\(run):\($0.place)") }
+                if let attempt = call.attempts.effect { work.concern(effect: "\(run):\(attempt.place)") }
                 undos.append(work)
             } else if case .unknown(let reason) = entry.state, !call.approval.isDeclined, call.isDoubtOfEffect() {
                 unknown.append(UnfinishedWork(.unknownOutcome, call, reason: reason))
             }
-            if case .approved(let failure) = entry.state, !isPure(call.wanted.tool) {
+            if case .approved(let failure) = entry.state, !isPure(call.wanted.tool), !calls.areApprovalsWithdrawn {
                 var work = UnfinishedWork(
                     .approvedCall, call, reason: failure ?? "the run ended before the call: \(end.reason)")
-                work.key = key(of: call)
+                work.key = key(of: call, in: run)
                 // A second approval of the same call takes the place of the first one.
                 unmade.removeAll { $0.key == work.key }
                 unmade.append(work)
             } else if !unmade.isEmpty, call.settlesDebt {
-                unmade.removeAll { [key = key(of: call)] in $0.key == key }
+                unmade.removeAll { [key = key(of: call, in: run)] in $0.key == key }
             }
         }
         end.notUndone = undos.reversed().map(\.tool) + end.notUndone
@@ -51,16 +52,27 @@ extension RunProjection {
         return "the run has ended before its undo"
     }
 
-    /// The keys of the approved calls that earlier runs of the conversation may owe, and that this run has settled.
-    package var settledKeys: [String] {
-        guard request?.thread != nil else { return [] }
-        return calls.steps.joined().filter { $0.approval.isDeclined || $0.approval.isGiven && $0.settlesDebt }.map(key)
+    /// The keys of the work that this run has done, and that another one may list: the approved calls of its
+    /// conversation, and the undos that its parent has taken over.
+    package func settledKeys(of run: String) -> [String] {
+        var keys: [String] = []
+        if request?.thread != nil {
+            let settled = calls.steps.joined().filter {
+                $0.approval.isDeclined || $0.approval.isGiven && $0.settlesDebt
+            }
+            keys += settled.map { key(of: $0, in: run) }
+        }
+        guard request?.parent != nil else { return keys }
+        let undone = undos.filter { $0.value == .undone }.keys.sorted().compactMap { calls[$0].attempts.effect }
+        return keys + undone.map { UnfinishedWork.key(ofEffect: "\(run):\($0.place)") }
     }
 
-    /// Is the same for equal calls of one conversation.
-    private func key(of call: CallTable.Call) -> String {
+    /// Is the same for equal calls of one conversation, or of one run without a conversation.
+    private func key(of call: CallTable.Call, in run: String) -> String {
         let arguments = call.approval.edited ?? (try? JSONValue(text: call.wanted.givenArguments)) ?? .null
-        let parts: JSONValue = [.string(request?.thread ?? ""), .string(call.wanted.tool), arguments]
+        let parts: JSONValue = [
+            request?.thread.map(JSONValue.string) ?? [.string(run)], .string(call.wanted.tool), arguments,
+        ]
         return RunNames.digest(parts.text)
     }
 }

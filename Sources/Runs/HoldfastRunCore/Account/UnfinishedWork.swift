@@ -1,3 +1,5 @@
+import HoldfastRuntime
+
 /// Something that a run still owed when it ended. It is listed until it is done, or until a person dismisses it.
 public struct UnfinishedWork: Sendable, Hashable, Codable {
     /// New cases may be added; switch with a default.
@@ -19,10 +21,12 @@ public struct UnfinishedWork: Sendable, Hashable, Codable {
     public let arguments: String
     /// Why the work is not done.
     public let reason: String
-    /// The digest by which another run says that it has done this work. Nil if none can.
+    /// What a person can do now to settle the work. Only the lists of `Effects` have this.
+    public package(set) var action: String?
+    /// The digest by which another run says that it has done this work, or lists it instead. Nil if none can.
     package var key: String?
-    /// The id of the effect that stays, if a run below the listed one has it.
-    package var effect: String?
+    /// The id of the effect that stays. A run below the listed one may have it.
+    package private(set) var effect: String?
 
     package init(_ kind: Kind, tool: String = "", arguments: String = "", reason: String = "") {
         self.kind = kind
@@ -37,10 +41,15 @@ public struct UnfinishedWork: Sendable, Hashable, Codable {
         )
     }
 
+    mutating func concern(effect id: String) {
+        effect = id
+        key = Self.key(ofEffect: id)
+    }
+
     /// The ``key`` of the work that ends when this run is stopped before its first step.
     package static func key(ofStarted run: String) -> String { RunNames.digest("started \(run)") }
 
-    /// The ``key`` of the work that ends when an operator undoes this effect.
+    /// The ``key`` of the work that ends when this effect is undone.
     package static func key(ofEffect id: String) -> String { RunNames.digest("effect \(id)") }
 
     /// Says in one clause what is left.
@@ -54,12 +63,29 @@ public struct UnfinishedWork: Sendable, Hashable, Codable {
         }
     }
 
+    /// - Parameters:
+    ///   - canResume: Whether the listed run can go on.
+    ///   - canUndo: Whether an operator's plan would undo the effect.
+    package func action(in run: String, canResume: Bool, canUndo: Bool) -> String {
+        if canResume, kind != .startedWork { return "holdfast agent resume --detach \(run.shellWord)" }
+        if canUndo, let effect { return "holdfast effects undo \(effect.shellWord)" }
+        let work =
+            switch kind {
+            case .approvedCall: "make the call by hand if it is still wanted"
+            case .undo: "undo it by hand"
+            case .unknownOutcome: "find out whether it has taken effect"
+            case .startedWork: "stop or undo that work by hand"
+            }
+        return "\(work), then: holdfast agent dismiss \(run.shellWord)"
+    }
+
     package var json: JSONValue {
         var members: [String: JSONValue] = [
             "kind": .string(kind.rawValue), "tool": .string(tool), "arguments": .string(arguments),
             "reason": .string(reason),
         ]
         members["effect"] = effect.map(JSONValue.string)
+        members["action"] = action.map(JSONValue.string)
         return .object(members)
     }
 

@@ -28,6 +28,8 @@ package struct CallTable: Sendable {
     package private(set) var cancellation: String?
     /// Whether an operator undoes the effect that has started the run.
     private(set) var isCancelledByUndo: Bool = false
+    /// Whether somebody has cancelled the run on purpose, so that it owes no approved call.
+    private(set) var areApprovalsWithdrawn: Bool = false
     package private(set) var reads: ReadSet = ReadSet()
     package private(set) var writes: OwnWrites = OwnWrites()
     private(set) var nearNames: NearNames = NearNames()
@@ -213,6 +215,7 @@ package struct CallTable: Sendable {
         case .cancelled(let reason, let by):
             cancellation = reason
             isCancelledByUndo = by == UndoOrder.runName
+            areApprovalsWithdrawn = details?.isDenied == true
         case .reopened: reopen(sparing: [])
         case .parked(_, let places): takeBack(places)
         case .rewound(let rewind, _): apply(rewind)
@@ -285,6 +288,8 @@ package struct CallTable: Sendable {
 
     /// - Parameter spared: The calls that keep their failures and cancellations, because the code has gone on.
     mutating func reopen(sparing spared: Set<CallPlace>) {
+        // A run that has forgotten its cancellation only goes on with its undos.
+        if cancellation != nil { areApprovalsWithdrawn = false }
         cancellation = nil
         isCancelledByUndo = false
         guard var calls = steps.popLast() else { return }

@@ -1,8 +1,6 @@
 /// How far an operator's undo of an effect has got. The record of the effect's own run has this, so it outlasts the run
 /// of the undo.
 package enum UndoMark: String, Sendable, Hashable {
-    /// A plan is about to start the run of the undo.
-    case claimed
     /// Only the run of the undo knows more.
     case begun
     case done

@@ -19,6 +19,8 @@ package struct UndoOrder: Sendable, Hashable, Codable {
     package var cancels: [String]?
     /// The effects of started runs that the plan undoes before this one.
     package var parts: [String]?
+    /// Set in the plan of a workflow, which leaves the earlier effects alone if this one stays.
+    package var stopsPlan: Bool?
 }
 
 extension RecordedEffect {

@@ -119,7 +119,7 @@ extension UndoPlan.Item {
 
 extension RecordedEffect {
     /// Why an operator cannot undo the effect, whatever runs it has started.
-    var reasonToSkip: String? {
+    package var reasonToSkip: String? {
         switch state {
         case .undone: return "it was undone already"
         case .inFlight, .held: return "it has not ended"

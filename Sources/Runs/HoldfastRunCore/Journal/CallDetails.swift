@@ -67,7 +67,7 @@ public struct CallDetails: Sendable, Hashable {
 /// An event that a worker is about to record.
 package struct JournalEvent: Sendable {
     package let event: RunEvent
-    /// Set for the end of a call.
+    /// See ``RunEntry/details``.
     package var details: CallDetails?
     /// See ``RunEntry/runKind``.
     let runKind: RunKind?
@@ -89,6 +89,7 @@ package struct JournalEvent: Sendable {
         let json: JSONValue = event.json
         var further: [String: JSONValue] = [:]
         if let details, case .ended(_, let outcome, _) = event { further = details.members(for: outcome) }
+        if details?.isDenied == true, case .cancelled = event { further["denied"] = true }
         further["runKind"] = runKind?.json
         further["effect"] = effect?.json
         further["recovery"] = recovery?.json

@@ -24,6 +24,8 @@ package enum EntryMark: Sendable, Hashable {
     case owes([UnfinishedWork])
     /// The run has done the work with these keys, which other runs may owe.
     case settles([String])
+    /// The run ends with effects that a run above may undo, so its record must stay as long as that one.
+    case isUndoable
 
     /// The form that `RunScripts.append` reads.
     package var json: JSONValue {
@@ -44,6 +46,7 @@ package enum EntryMark: Sendable, Hashable {
         case .forgivesCrashes: ["forgivesCrashes": true]
         case .owes(let work): ["owes": work.note]
         case .settles(let keys): ["settles": .texts(keys)]
+        case .isUndoable: ["isUndoable": true]
         }
     }
 }

@@ -8,7 +8,7 @@ public struct RunEntry: Sendable, Hashable {
     /// The time by the clock of the store.
     public let at: WallTime
     public let event: RunEvent
-    /// Set for the end of a call.
+    /// Set for the end of a call, and for a cancellation that withdraws the run's approvals.
     public let details: CallDetails?
     /// Set if the event has only the beginning of a step's result, because that has more than 1 MiB: its size.
     public let omittedBytes: Int?
@@ -34,7 +34,12 @@ public struct RunEntry: Sendable, Hashable {
 
     private init(number: Int, at: WallTime, event: RunEvent, stored json: JSONValue) {
         (self.number, self.at, self.event) = (number, at, event)
-        details = if case .ended = event { CallDetails(stored: json) } else { nil }
+        details =
+            switch event {
+            case .ended: CallDetails(stored: json)
+            case .cancelled where json["denied"] == true: CallDetails(stored: json)
+            default: nil
+            }
         omittedBytes = json["omitted"]?.integer.map { Int($0) }
         runKind = if case .begun = event { RunKind(stored: json["runKind"]) } else { nil }
         effect = EffectNote(stored: json["effect"])

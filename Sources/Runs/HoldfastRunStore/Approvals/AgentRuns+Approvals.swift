@@ -123,8 +123,12 @@ extension RunStore {
             throw .wrongState(
                 "\(approval) is not the newest question about its call: read that one with 'holdfast agent approvals', "
                     + "and answer it")
-        case "closed": throw .wrongState("the question \(approval) is closed: it has expired, or the run ended")
-        case "over": throw .wrongState("the run \(run) is over and does not wait for an answer to \(approval)")
+        case "closed":
+            throw try await refusal(
+                ofEnded: run, otherwise: "the question \(approval) is closed: it has expired, or the run ended")
+        case "over":
+            throw try await refusal(
+                ofEnded: run, otherwise: "the run \(run) is over and does not wait for an answer to \(approval)")
         case "other": throw .wrongState("somebody has already given another answer to \(approval)")
         default: throw .damaged("the store gave an unknown reply")
         }

@@ -14,14 +14,14 @@ extension Effects {
             try Self.check(count: found.count)
             cursor = page.next
         } while cursor != nil
-        return try await plan(Array(found.values))
+        return try await plan(withWorkflowsAbove(Array(found.values)))
     }
 
     /// The dry run of an undo of the effects with these ids.
     /// - Throws: ``RunError``
     public func planUndo(of ids: [String]) async throws(RunError) -> UndoPlan {
         try Self.check(count: ids.count)
-        return try await plan(try await find(ids))
+        return try await plan(withWorkflowsAbove(find(ids)))
     }
 
     /// Starts the run that undoes each effect of a plan once, from the newest to the oldest. Switches and caps do not
@@ -32,20 +32,36 @@ extension Effects {
     /// - Throws: ``RunError``
     @discardableResult
     public func undo(_ plan: UndoPlan, by: String = "") async throws(RunError) -> String {
-        try await start(plan, id: plan.id, by: by)
+        try await start(plan.orders, id: plan.id, by: by)
         return plan.id
     }
 
-    package func start(_ plan: UndoPlan, id: String, by: String) async throws(RunError) {
+    /// Starts the run that undoes these effects for the workflow above them. It stops at the first one that stays.
+    package func undo(_ ids: [String], as id: String, for workflow: String) async throws(RunError) {
+        var orders = try await plan(find(ids)).orders
+        for index in orders.indices { orders[index].stopsPlan = true }
+        try await start(orders, id: id, by: "the run \(workflow)")
+    }
+
+    /// Those of these effects that an operator can undo now.
+    func undoable(among ids: [String]) async throws(RunError) -> Set<String> {
+        var found: [RecordedEffect] = []
+        for (run, own) in Dictionary(grouping: ids, by: { AgentRuns.run(ofCall: $0) ?? "" }) {
+            found += try await effects(of: run).filter { $0.hasUndo && own.contains($0.id) }
+        }
+        return Set(try await withWorkflowsAbove(found).filter { $0.reasonToSkip == nil }.map(\.id))
+    }
+
+    private func start(_ orders: [UndoOrder], id: String, by: String) async throws(RunError) {
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         let input: Data
-        do { input = try encoder.encode(plan.orders) } catch { throw .invalid("\(error)") }
+        do { input = try encoder.encode(orders) } catch { throw .invalid("\(error)") }
         var request = RunRequest(agent: UndoOrder.runName, input: String(decoding: input, as: UTF8.self))
         request.kind = RunKind(.replayed)
         request.isInternal = true
         if try await runs.start(request, id: id, by: by).isNew {
-            Audit.record(.undo, run: id, by: by, ["effects": "\(plan.items.count)"])
+            Audit.record(.undo, run: id, by: by, ["effects": "\(orders.count)"])
         }
     }
 

@@ -52,29 +52,6 @@ extension Effects {
         return try await runs.listed(withUndos(in: run).map(\.undoRun)).map(\.info)
     }
 
-    /// - Throws: `wrongState` if the call that has started the run is undone.
-    package func checkResumption(of run: String) async throws(RunError) {
-        let first = try await runs.store.holding(run).entries(of: run, after: 0, limit: 1).first
-        guard case .created(let request)? = first?.event, let call = request.startedIn?.key,
-            let (starter, place) = AgentRuns.parts(call),
-            let mark = try await runs.store.holding(starter).record(of: starter)?.undos[place.description],
-            mark != .failed
-        else { return }
-        let undoer = mark == .byRun || mark == .byParent ? "its workflow" : "an operator"
-        throw .wrongState("the run \(run) is a part of the effect \(call), which \(undoer) has undone: start a new run")
-    }
-
-    /// - Throws: `wrongState` if a copy of the first steps of a run would rely on an effect that is undone.
-    func checkFork(of run: String, at step: Int) async throws(RunError) {
-        let undone = try await completed(effects(of: run)).filter { effect in
-            effect.place.step <= step && (effect.state == .undone || effect.undoMark == .begun)
-        }
-        guard let first = undone.last else { return }
-        let undoer = first.undoMark == nil ? "another run" : "an operator"
-        throw .wrongState(
-            "the run \(run) cannot be forked after step \(step), because \(undoer) has undone its call "
-                + "\(first.tool): fork it before step \(first.place.step), or start a new run")
-    }
 }
 
 extension PartitionedRunStore {

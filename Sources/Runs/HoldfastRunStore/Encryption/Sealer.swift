@@ -35,8 +35,8 @@ package struct Sealer: Sendable {
         files.flatMap { [RedisArgument($0.id), seal($0.bytes, for: .file(of: run), as: .binary)] }
     }
 
-    package func entry(_ event: RunEvent, of run: String) -> RedisArgument {
-        let json: JSONValue = event.json
+    package func entry(_ event: RunEvent, details: CallDetails? = nil, of run: String) -> RedisArgument {
+        let json: JSONValue = JournalEvent(event, details: details).json
         return RedisArgument(entry(json.text, event.kind, of: run, json))
     }
 

@@ -9,8 +9,8 @@ import HoldfastLocks
 /// | `P:hf:sent:FIRST` | the keys of the events that later runs have got, by their time |
 enum RunChain {
     /// - `current(id)`: the newest run of the chain, and its first run. Both are `id` outside of a chain.
-    /// - `spare(id, status)`: whether retention must keep this run, because its chain is live. It then moves the run to
-    ///   the end of its list, out of the way of the others.
+    /// - `spare(id, status)`: whether retention must keep this run, because its chain is live or an undo needs it. It
+    ///   then moves the run to the end of its list, out of the way of the others.
     /// - `expireFirst(id)`: lets the first run of the chain expire together with this one, or keeps it again.
     static let lua: String = """
         local function sentKeys(first) return $runKey.sent(first) end
@@ -23,7 +23,7 @@ enum RunChain {
           return id, id
         end
         local function spare(id, status)
-          if not live(field(run(id), $run.latest)) then return false end
+          if not live(field(run(id), $run.latest)) and not isNeeded(id) then return false end
           move(id, status, status)
           return true
         end
@@ -66,6 +66,7 @@ enum RunChain {
     /// The functions for a ``Takeover``. They need ``RunLua/stop``.
     ///
     /// - `isUnchanged(takeover)`: whether the original is still as the caller has read it.
+    /// - `handOver(heir, id)`: keeps the records that the fork's undos may need; see ``UndoRetention``.
     /// - `takeOver(heir, takeover)`: ends the original with its children and its jobs, so that nobody can resume it.
     ///   Without `lastData` it only cancels the original. With `events` the new run gets its place in its chain.
     static let takeoverLua: String = """
@@ -87,11 +88,16 @@ enum RunChain {
           call('HSET', run(first), $run.latest, heir)
           for _, event in ipairs(events) do write(heir, event[1], event[2]) end
         end
+        local function handOver(heir, id)
+          if call('HEXISTS', run(id), $run.undoable) == 1 then adopt(heir, id) end
+          keepTree(id)
+        end
         local function takeOver(heir, takeover)
           local id = takeover.original
           local known = record(run(id), $run.jobs, $run.status)
           if not known.status or known.status == 'completed' then return end
           call('HSET', run(id), $run.fork, heir)
+          handOver(heir, id)
           if not takeover.lastData then
             if over[known.status] then move(id, known.status, known.status) else stop(id, takeover.cancellation) end
             return
@@ -105,7 +111,10 @@ enum RunChain {
           closeQuestions(id, takeover.questions)
           write(id, 'finished', takeover.lastData)
           dropNote(id)
-          if takeover.owes[1] then owe(id, takeover.owes) end
+          if takeover.owes[1] then
+            owe(id, takeover.owes)
+            handOver(heir, id)
+          end
           if over[known.status] then return move(id, known.status, known.status) end
           if not takeover.events then report(id, field(run(id), $run.entries), 'cancelled', takeover.lastData) end
           finish(id, takeover.events and 'completed' or 'cancelled', '', -1)

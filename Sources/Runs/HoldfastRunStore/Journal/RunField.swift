@@ -57,6 +57,8 @@ package enum RunField: String, Sendable, CaseIterable {
     case takenBack = "taken_back"
     /// Set if children have left their retention rules in the fields `retain:CHILD`.
     case retains
+    /// See ``UndoRetention``.
+    case undoable, lifetime
     /// See ``RunChain``.
     case first, latest
     /// The number of the entry with the newest value of each published name, as JSON.
@@ -112,6 +114,8 @@ package enum RunField: String, Sendable, CaseIterable {
         case woke
         /// See ``RunRetention/lua``.
         case retain
+        /// See ``UndoRetention``.
+        case undoable
         /// See ``StreamScripts``.
         case part
     }

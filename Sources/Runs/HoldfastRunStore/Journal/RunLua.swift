@@ -27,7 +27,7 @@ package enum RunLua {
     /// - `park`, `unpark`, `wakeBy`: see ``ParkingScripts/lua``.
     /// - `owe`, `settle`, `dropNote`: see ``UnfinishedScripts/lua``.
     /// - `finish(id, status, memory, most, rule)`: ends a run, and wakes the runs that wait for it. See also
-    ///   ``RunRetention/lua``.
+    ///   ``RunRetention/lua`` and ``UndoRetention``.
     static let prelude = basics + lifeCycle
 
     /// The functions of ``lifeCycle`` and ``RunChain/startLua`` that ``RunScripts/append`` calls.
@@ -85,6 +85,7 @@ package enum RunLua {
 
     private static let lifeCycle =
         Lua.jobBasics.source + Lua.spawn.source + Lua.takeTurn.source + Lua.notify.source + """
+            \(UndoRetention.rulesLua)
             \(RunChain.lua)
             local function write(id, kind, data)
               local number = call('HINCRBY', run(id), $run.entries, 1)
@@ -232,13 +233,14 @@ package enum RunLua {
             end
             \(RunConcurrency.lua)
             \(RunRetention.lua)
+            \(UndoRetention.lua)
             \(UnfinishedScripts.lua)
             local function finish(id, status, memory, most, rule)
               local known = record(run(id), $run.thread, $run.parent, $run.keep, $run.forget, $run.waiters,
                 $run.slots, $run.gate,
                 $run.secrets, $run.files, $run.retains, $run.streams, $run.status, $run.home, $run.alarm, $run.first,
                 $run.latest, $run.held,
-                $run.parked)
+                $run.parked, $run.undoable)
               if known.parked then unpark(id, known.parked) end
               if known.held then call('SREM', $runKey.controlsHeld, id) end
               disarm(known.home, known.alarm)
@@ -254,7 +256,11 @@ package enum RunLua {
               if isUsual and not rule and call('HEXISTS', $runKey.archive, 'id') == 1 then keep = -1 end
               -- A conversation stays until somebody sets a retention.
               if isUsual and known.thread ~= '' then keep = -1 end
-              if keep >= 0 then
+              local age = known.undoable and keepForUndo(id, known.parent, keep, rule)
+              local isKept = age and isNeeded(id)
+              if isKept then
+                keep, rule = age, nil
+              elseif keep >= 0 then
                 call('EXPIRE', run(id), int(keep))
                 call('EXPIRE', journal(id), int(keep))
                 if known.files then call('EXPIRE', files(id), int(keep)) end
@@ -275,9 +281,10 @@ package enum RunLua {
               if above ~= '' and above ~= 'completed' then
                 call('HSET', run(known.parent), $run.retains, '1', $runFamily.retain .. id, rule)
               elseif rule then
-                local age = retain(id, status, rule)
+                age = retain(id, status, rule)
                 if age >= 0 then keep = age end
               end
+              if known.undoable and not isKept then releaseBelow(id, lifeOfResumable(id, status)) end
               if known.first and current(id) == id then expireFirst(id) end
               local name = known.thread
               if name ~= '' then

@@ -58,6 +58,8 @@ extension RunScripts {
               call('HDEL', $key.job(job), $field.crashes)
             elseif mark.owes then
               owe(id, mark.owes)
+            elseif mark.isUndoable then
+              call('HSET', run(id), $run.undoable, '1')
             elseif mark.settles then
               for _, key in ipairs(mark.settles) do settle(key) end
             elseif mark.repliesTo then

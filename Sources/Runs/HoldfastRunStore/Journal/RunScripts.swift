@@ -238,6 +238,7 @@ package enum RunScripts {
             call('PERSIST', files(id))
             call('PERSIST', stream(id))
             expireFirst(id)
+            keepTree(id)
             -- The run's next end says anew what it owes.
             dropNote(id)
             if rewind ~= '' then write(id, 'rewound', rewind) end
@@ -271,6 +272,7 @@ package enum RunScripts {
             if not over[status] or updated ~= '' and field(run(id), $run.updated) ~= updated then return status end
             local latest = live(field(run(id), $run.latest))
             if latest then return 'continued as ' .. latest end
+            releaseBelow(id)
             forget(id, status)
             bury('run', id)
             return 'ok'

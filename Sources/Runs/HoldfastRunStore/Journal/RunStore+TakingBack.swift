@@ -35,6 +35,7 @@ extension RunStore {
             call('SADD', children(known.parent), id)
             for _, key in ipairs({ run, journal, files, stream }) do call('PERSIST', key(id)) end
             expireFirst(id)
+            keepTree(id)
             dropNote(id)
             write(id, 'reopened', reopening)
             write(id, 'cancelled', cancellation)

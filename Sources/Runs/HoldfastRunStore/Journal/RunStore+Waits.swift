@@ -9,14 +9,18 @@ extension RunStore {
         return reply.text.flatMap { try? QueueName($0) }
     }
 
+    /// - Parameter isDeliberate: Whether somebody has asked for just this, and so wants no approved call made any more.
     /// - Returns: the status that the run had; nil if there is no such run.
-    package func cancel(_ run: String, reason: String, by: String) async throws(RunError) -> RunStatus? {
+    package func cancel(_ run: String, reason: String, by: String, isDeliberate: Bool = false) async throws(RunError)
+        -> RunStatus?
+    {
+        let details = CallDetails(mayHaveTakenEffect: false, isDenied: isDeliberate)
         let end = RunEnd(cancelledBecause: reason)
         let reply = try await write(RunScripts.cancel) { sealer in
             RunScripts.Cancel.arguments {
                 switch $0 {
                 case .named: RedisArgument(run)
-                case .data: sealer.entry(.cancelled(reason: reason, by: by), of: run)
+                case .data: sealer.entry(.cancelled(reason: reason, by: by), details: details, of: run)
                 case .lastData: sealer.entry(.finished(end), of: run)
                 }
             }

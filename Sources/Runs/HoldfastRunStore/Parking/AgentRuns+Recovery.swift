@@ -64,6 +64,14 @@ extension AgentRuns {
     }
 }
 
+extension RunStore {
+    /// The error for a run that has ended. It names the fork that has replaced the run, or else says `otherwise`.
+    package func refusal(ofEnded run: String, otherwise: String) async throws(RunError) -> RunError {
+        let fork = try await record(of: latest(of: run))?.fork
+        return .wrongState(fork.map { AgentRuns.advice(on: run, forkedAs: $0) } ?? otherwise)
+    }
+}
+
 extension [RunEntry] {
     /// That of the last worker, unless somebody has acted on it since.
     fileprivate var offeredRecovery: RunRecovery? {

@@ -81,7 +81,8 @@ extension RunRetention {
                 call('ZREM', kept, one)
                 -- The run may have been resumed since, or another run may have its id.
                 local known = record(run(one), $run.status, $run.agent, $run.thread, $run.parent)
-                if known.status == status and known.agent == agent and not live(known.parent) then
+                if known.status == status and known.agent == agent and not live(known.parent)
+                  and not isNeeded(one) then
                   call('DEL', run(one), journal(one), files(one), stream(one))
                   call('ZREM', $runKey.expiring, status .. ':' .. one)
                   call('ZADD', $runKey.checkpointsDue, 'XX', 0, one)

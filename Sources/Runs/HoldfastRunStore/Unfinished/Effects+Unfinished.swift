@@ -77,12 +77,19 @@ extension Effects {
 
     private func described(_ note: UnfinishedRun) async throws(RunError) -> UnfinishedRun {
         var run = note
+        var canResume = false
         let store = try await runs.store.holding(note.id)
         // A later run may have the id of one that has expired.
         if let record = try await store.record(of: note.id), record.created.microseconds == note.created,
             case .finished(let end)? = try await store.entries(of: note.id, after: record.entries - 1).last?.event
         {
             run.describe(by: end)
+            if end.mayResume { canResume = try await runs.obstacleToResuming(run.id) == nil }
+        }
+        let undoable = canResume ? [] : try await undoable(among: run.work.compactMap(\.effect))
+        for (index, work) in run.work.enumerated() {
+            let canUndo = work.effect.map(undoable.contains) == true
+            run.work[index].action = work.action(in: run.id, canResume: canResume, canUndo: canUndo)
         }
         return run
     }

@@ -6,7 +6,7 @@ public struct UnfinishedRun: Sendable, Hashable, Codable {
     /// The name of its agent or workflow.
     public let agent: String
     public let ended: WallTime
-    public private(set) var work: [UnfinishedWork]
+    public internal(set) var work: [UnfinishedWork]
     /// False if the run has expired or was deleted. Then only the kinds of its work are known.
     public private(set) var exists = false
 

@@ -12,8 +12,9 @@ import HoldfastRedis
 enum UnfinishedScripts {
     /// A part of ``RunLua/prelude``.
     ///
-    /// - `owe(id, work)` writes the note of a run that ends.
-    /// - `dropNote(id)` deletes it, and returns it. `settle(key)` takes the work with this key out of all notes.
+    /// - `owe(id, work)` writes the note of a run that ends. Other runs no longer list the same work.
+    /// - `dropNote(id)` deletes it, and returns it.
+    /// - `settle(key, except)` takes the work with this key out of the notes of all runs, or of all but one.
     static let lua: String = """
         local function dropNote(id)
           local list = $runKey.unfinished
@@ -36,14 +37,9 @@ enum UnfinishedScripts {
             if work.key ~= '' then call('SADD', list .. ':key:' .. work.key, id) end
           end
         end
-        local function owe(id, work)
-          local known = record(run(id), $run.agent, $run.created)
-          dropNote(id)
-          putNote(id, { agent = known.agent, created = known.created, ended = int(MS), work = work })
-        end
-        local function settle(key)
+        local function settle(key, except)
           for _, id in ipairs(call('SMEMBERS', $runKey.unfinishedKey(key))) do
-            local note, rest = dropNote(id), {}
+            local note, rest = id ~= except and dropNote(id), {}
             for _, work in ipairs(note and note.work or {}) do
               if work.key ~= key then rest[#rest + 1] = work end
             end
@@ -51,6 +47,16 @@ enum UnfinishedScripts {
               note.work = rest
               putNote(id, note)
             end
+            if note then releaseTree(id) end
+          end
+        end
+        local function owe(id, work)
+          local known = record(run(id), $run.agent, $run.created)
+          dropNote(id)
+          putNote(id, { agent = known.agent, created = known.created, ended = int(MS), work = work })
+          if owesUndo(id) then call('HSET', run(id), $run.undoable, '1') end
+          for _, one in ipairs(work) do
+            if one.key ~= '' then settle(one.key, id) end
           end
         end
         """
@@ -70,6 +76,7 @@ enum UnfinishedScripts {
             if not ended then return 'none' end
             if seen ~= '' and seen ~= ended then return 'changed' end
             dropNote(id)
+            releaseTree(id)
             return 'ok'
             """)
 

@@ -306,11 +306,7 @@ def _completed(info: RunInfo, failure: Exception | None) -> RunInfo:
         raise RunWaiting(info.id, info.questions)
     if failure is None or info.status != "failed":
         raise RunFailed(info.id, info.status, info.reason)
-    # Without a worker the calls of an agent stay. They are listed, and the caller still gets its own exception.
-    if of_children := [work.tool for work in info.unfinished if work.effect is not None]:
-        staying = "the run %r has failed, and %s of its children is not undone"
-        logging.getLogger("holdfast_agents").warning(staying, info.id, ", ".join(of_children))
-    if len(info.not_undone) > len(info.overwriting) + len(of_children):
+    if len(info.not_undone) > len(info.overwriting):
         # The caller must not take this for a failure that left nothing behind.
         rest = info.reason.rpartition(describe(failure)[-200:])[2].strip()
         raise RunFailed(info.id, info.status, f"{failure!r}. {rest}") from failure

@@ -38,11 +38,20 @@ class UnfinishedWork:
     """The beginning of the call's arguments, as JSON."""
     reason: str
     effect: str | None = None
-    """The id of the effect for `client.effects.plan_undo`, if it stays in a child of the run."""
+    """The id of the effect for `client.effects.plan_undo`. A child of the run may have made it."""
+    action: str | None = None
+    """What a person can do now to settle the work."""
 
     @classmethod
     def _read(cls, fields: dict[str, Any]) -> UnfinishedWork:
-        return cls(fields["kind"], fields["tool"], fields["arguments"], fields["reason"], fields.get("effect"))
+        return cls(
+            fields["kind"],
+            fields["tool"],
+            fields["arguments"],
+            fields["reason"],
+            fields.get("effect"),
+            fields.get("action"),
+        )
 
 
 @dataclass(frozen=True)

@@ -6,11 +6,11 @@ import agents
 import pydantic_ai
 import pytest
 from pydantic_ai.models.openai import OpenAIChatModel
-from support import PATIENCE, worker
+from support import PATIENCE, eventually, worker
 
 import holdfast_agents as hf
 from holdfast_agents.openai_agents import DurableRunner
-from holdfast_agents.pydantic_ai import HoldfastDurability
+from holdfast_agents.pydantic_ai import HoldfastDurability, served
 
 pytestmark = pytest.mark.usefixtures("cluster")
 
@@ -62,3 +62,71 @@ def test_a_caller_undoes_the_calls_of_an_agent_in_its_own_run(scripted, name):
     with pytest.raises(hf.Refused, match="no room"):
         asyncio.run(hf.run_async(name, trip(with_pydantic, scripted, name, log)))
     assert log == ["paid", "booked 12", "unbooked 12: ticket", "refunded"]
+
+
+class Clerk:
+    """An agent that books two seats."""
+
+    def __init__(self, scripted, name, last=({"say": "Done."},)):
+        self.log, self.is_open = [], True
+
+        def unbook(seat: int):
+            if not self.is_open:
+                raise hf.Refused("the airline is closed")
+            self.log.append(f"unbooked {seat}")
+
+        @hf.tool(name=f"book_{name}".replace("-", "_"), undo=unbook)
+        def book(seat: int) -> None:
+            """Books a seat."""
+            self.log.append(f"booked {seat}")
+
+        @hf.tool(approve=True)
+        def upgrade() -> None:
+            """Upgrades the seats."""
+
+        self.book = book
+        scripted([*({"calls": [{"tool": book.name, "arguments": {"seat": seat}}]} for seat in (1, 2)), *last])
+        tools = [pydantic_ai.Tool(book, name=book.name), upgrade]
+        self.agent = pydantic_ai.Agent(
+            OpenAIChatModel("scripted"), name=f"{name}-clerk", tools=tools, capabilities=[HoldfastDurability()]
+        )
+
+    def trip(self, name, ask):
+        async def code(run):
+            await run.step(lambda: self.log.append("paid"), name="pay", undo=lambda: self.log.append("refunded"))
+            await ask(run)
+            raise hf.Refused("no room")
+
+        return hf.Workflow(code, name=name)
+
+
+def test_a_failed_undo_of_a_child_agent_stops_its_earlier_ones_and_is_listed_once(client, scripted, name):
+    clerk = Clerk(scripted, name)
+    clerk.is_open = False
+    with worker(workflow := clerk.trip(name, lambda run: run.child(clerk.agent.name, "Book.")), clerk.agent):
+        assert len((handle := workflow.start()).wait(PATIENCE).unfinished) == 3
+        assert [run.id for run in client.unfinished() if name.replace("-", "_") in str(run.work)] == [handle.id]
+        clerk.is_open = True
+        client.resume(handle.id)
+        assert handle.wait(PATIENCE).unfinished == []
+    assert clerk.log == ["paid", "booked 1", "booked 2", "unbooked 2", "unbooked 1", "refunded"]
+
+
+def test_the_calls_of_an_agent_with_a_conversation_are_undone(scripted, name):
+    clerk = Clerk(scripted, name)
+    chat = served(clerk.agent)
+    with worker(workflow := clerk.trip(name, lambda run: chat.run_async("Book.", thread=name))):
+        assert workflow.start().wait(PATIENCE).unfinished == []
+    assert clerk.log == ["paid", "booked 1", "booked 2", "unbooked 2", "unbooked 1", "refunded"]
+
+
+def test_an_agent_does_not_go_on_from_an_effect_that_an_operator_has_undone(client, scripted, name):
+    clerk = Clerk(scripted, name, last=[{"calls": [{"tool": "upgrade", "arguments": {}}]}])
+    with worker(clerk.agent):
+        handle = client.start(clerk.agent.name, "Book.")
+        eventually(lambda: client.questions(handle.id))
+        handle.cancel()
+        handle.wait(PATIENCE)
+        client.effects.undo(client.effects.plan_undo(tool=clerk.book.name)).result(PATIENCE)
+    with pytest.raises(hf.WrongState, match="is undone: start a new run"):
+        client.resume(handle.id)

@@ -3,7 +3,9 @@
 The judge has the ledger of the other side, and knows only these promises:
 
 - The effects that Holdfast calls done and undone are those of the ledger, apart from those that it calls unknown.
-- Whatever is unknown, approved and not made, or booked for an order that is not shipped, is listed as unfinished.
+- Whatever is unknown, approved and not made, or booked for an order that is not shipped, is listed as unfinished,
+  and only once. A call of a run that somebody has cancelled is not owed.
+- An undo pays back what was charged, and no order is shipped after its booking was undone.
 - If nobody does more than answer and cancel, an order that is not shipped has no booking left, and has undone its
   bookings from the newest to the oldest.
 - A cancellation or a deadline ends a run, and only one of a fork and its original goes on.
@@ -27,13 +29,14 @@ import tree_agents
 import trees
 from mutant_programs import always_false, in_script, mutant_program
 from support import LEASE, PATIENCE, worker
-from trees import FRAMEWORKS, LEAVES, STARTS, WAITS, Release, generate, ledger
+from trees import FRAMEWORKS, INLINE, LEAVES, STARTS, WAITS, Release, generate, ledger
 
 import holdfast_agents as hf
 from holdfast_agents._execution.execution import Execution
 from holdfast_agents._program import find_program
 from holdfast_agents.openai_agents import _callback_hooks
 from holdfast_agents.pydantic_ai import _callbacks, _calls
+from holdfast_agents.steps import Step
 from holdfast_agents.testing import ScriptedModel
 
 # These trees have found faults, and come before the others.
@@ -43,7 +46,7 @@ SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
 HERE = Path(__file__).parent
 BATCH = 20
 WAYS = ["cancel", "cancel", "resume", "resume", "fork", "fork", "action", "answer", "answer", "answer", "undo"]
-WITH_UNDO = {"book", "tool", "bad undo", "bug", "starting step", *FRAMEWORKS}
+WITH_UNDO = {"book", "tool", "slow undo", "bad undo", "edited", "bug", "starting step", *FRAMEWORKS, *INLINE}
 
 
 class Fault(Exception):
@@ -65,6 +68,8 @@ class Tree:
         self.paths = {self.id: "0"}
         # The paths at which a fork has begun a saga of its own.
         self.detached = []
+        # The paths of the runs that were cancelled on purpose.
+        self.cancelled = []
         self.ended = {}
         self.awaited = ""
 
@@ -175,8 +180,13 @@ class Tree:
             if is_silent and self.client.info(info.id) == info:
                 raise Fault(f"the run {parent} does not show that its child is parked")
 
+    def cancel(self, info):
+        if was_live := self.client.cancel(info.id):
+            self.cancelled.append(self.paths[info.id] or self.paths.get(self.parent(info)) or "0")
+        return was_live
+
     def way_cancel(self, info, runs):
-        if self.client.cancel(info.id):
+        if self.cancel(info):
             self.story.append(f"cancel {info.id}")
             yield from self.until_ended(info.id, "a cancellation")
 
@@ -195,7 +205,7 @@ class Tree:
             return
         path = self.paths[above[1].id]
         kinds = self.plan[path]["kinds"]
-        self.detached += [f"{path}.{index}" for index, kind in enumerate(kinds) if kind in FRAMEWORKS]
+        self.detached += [f"{path}.{index}" for index, kind in enumerate(kinds) if kind in FRAMEWORKS + INLINE]
 
     def way_fork(self, info, runs):
         if self.paths[info.id] is not None and info.status != "completed":
@@ -221,7 +231,7 @@ class Tree:
                 if action.name == "fork":
                     self.fork(info, action.at)
                 elif action.name == "cancel":
-                    self.client.cancel(info.id)
+                    self.cancel(info)
                 else:
                     self.client.resume(info.id, rewind=action.name == "rewind")
                 return
@@ -238,6 +248,8 @@ class Tree:
                 self.denied.add(what)
             elif question.reason == "unknown" and self.kind(what) != "unsent":
                 self.client.settle(question, None)
+            elif question.tool == "charge":
+                self.client.approve(question, question.arguments | {"cents": self.chance.randint(1, 900)})
             else:
                 self.client.approve(question)
                 self.approved |= {what} if question.tool == "refund" else set()
@@ -248,6 +260,7 @@ class Tree:
         plan = self.client.effects.plan_undo(chosen)
         if undone := [item.effect.id for item in plan.items if item.action != "skip"]:
             self.story.append(f"undo {undone}")
+            self.cancelled += [one.arguments["what"] for one in chosen if one.id in undone and one.started_runs]
             yield from self.until_ended(str(self.client.effects.undo(plan)), "nothing")
 
     def effects(self):
@@ -279,7 +292,8 @@ class Tree:
                 self.faults.append(f"the ledgers differ: {what} is done {done[what]}, undone {undone[what]}, {states}")
             if unknown and what not in self.denied and not count(what, "unknown_outcome", "undo"):
                 self.faults.append(f"an unknown outcome is not listed: {what}")
-            if what in self.approved - self.denied and not count(what, "approved_call"):
+            is_withdrawn = any(covers(path, what) for path in self.cancelled)
+            if what in self.approved - self.denied and not is_withdrawn and not count(what, "approved_call"):
                 self.faults.append(f"an approved call is not listed: {what}")
             if self.kind(what) in WITH_UNDO:
                 rightly = done[f"{self.saga(what.rpartition('.')[0])} shipped"] + sum(
@@ -287,12 +301,35 @@ class Tree:
                 )
                 if done[what] - undone[what] > rightly + count(what, "undo", "started_work"):
                     self.faults.append(f"a booking stays and is not listed: {what}")
+                if listed.count(("undo", what)) > done[what] - undone[what] + unknown:
+                    self.faults.append(f"a debt is listed twice, or is paid: {what}")
+        self.judge_amounts(rows)
+        self.judge_shipments(rows)
         for id in sorted(self.forked):
             if (info := self.client.info(id)).status == "completed" and not info.successor:
                 self.faults.append(f"an original has gone on beside its fork: {id}")
         self.owes = bool(owed)
         if all(event.startswith(("answer", f"cancel {self.id}")) for event in self.story) and not done["0 shipped"]:
             self.judge_undos(rows)
+
+    def judge_amounts(self, rows):
+        charged, paid_back = (
+            collections.Counter(what for own, what, _ in rows if own == kind) for kind in ("charged", "paid back")
+        )
+        if wrong := paid_back - charged:
+            self.faults.append(f"an undo has another amount: {list(wrong)} was paid back, and {list(charged)} charged")
+
+    def judge_shipments(self, rows):
+        held = collections.Counter()
+        for kind, what, _ in rows:
+            if kind in ("done", "undone"):
+                held[what] += 1 if kind == "done" else -1
+            path, _, event = what.partition(" ")
+            if (kind, event) != ("done", "shipped"):
+                continue
+            for one in (one for one, number in held.items() if number <= 0 and covers(path, one)):
+                if self.saga(one.partition(" ")[0] if " " in one else one.rpartition(".")[0]) == self.saga(path):
+                    self.faults.append(f"a run has gone on from an undone effect: {path} is shipped without {one}")
 
     def judge_undos(self, rows):
         def booked(kind):
@@ -383,8 +420,17 @@ async def unrecorded_guardrail(scope, name, data, ask):
     return await ask()
 
 
+def edited_but_for_undos(step, asked, arguments, edited=Step._edited):
+    return step if step._undone else edited(step, asked, arguments)
+
+
 # What the judge must say, the trees in which it looks, and the change.
 MUTANTS = {
+    "an undo gets the arguments of the code": (
+        "another amount",
+        {"leaves": ["edited"], "waits": ["refusal"], "ways": ["answer"]},
+        (Step, "_edited", edited_but_for_undos),
+    ),
     "a guardrail is asked anew": (
         "parked",
         {"leaves": ["openai"], "ways": ["answer"]},
@@ -423,6 +469,21 @@ def test_the_search_finds_a_mutant(search, monkeypatch, mutant):
 PLAIN = {"leaves": ["book"], "waits": ["gate", "refusal"]}
 PROGRAM_MUTANTS = {
     "a completed child is not undone": ("undo", PLAIN | {"ways": ["answer"]}, always_false("hasUndos")),
+    "a failed undo in a child stops nothing": (
+        "out of order",
+        {"leaves": ["book", "bad undo"], "waits": ["refusal"], "ways": ["answer"]},
+        always_false("hasFailedUndo"),
+    ),
+    "an operator undoes a part of a live run": (
+        "gone on from an undone effect",
+        {"leaves": ["tool"], "waits": ["gate"], "ways": ["undo"]},
+        always_false("hasStep"),
+    ),
+    "a parent and its child list one debt": (
+        "listed twice",
+        {"leaves": ["bad undo"], "waits": ["refusal"], "ways": ["answer"]},
+        in_script(b"if one.key ~= '' then settle", b"if one.key == '' then settle"),
+    ),
     "a child that a fork has left is not listed": (
         "a booking stays",
         PLAIN | {"ways": ["fork"]},

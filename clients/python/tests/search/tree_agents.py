@@ -3,6 +3,8 @@
 A callback of each keeps it from booking twice by a look into the ledger, so it answers otherwise in a replay.
 """
 
+import json
+
 import agents
 import pydantic_ai
 from langchain.agents import create_agent
@@ -33,8 +35,8 @@ def script(release):
     return turn
 
 
-def has_booked(order):
-    return any(kind == "done" and run == hf.current_run().id for kind, _, run in ledger().rows(order))
+def has_booked(order, what):
+    return any(tuple(row) == ("done", what, hf.current_run().id) for row in ledger().rows(order))
 
 
 def served(release, url):
@@ -45,7 +47,7 @@ def with_langgraph(release, url):
     @wrap_tool_call
     async def once(request, handler):
         call = request.tool_call
-        if call["name"] != "refund" and has_booked(call["args"]["order"]):
+        if call["name"] != "refund" and has_booked(**call["args"]):
             return ToolMessage("already booked", tool_call_id=call["id"])
         return await handler(request)
 
@@ -57,7 +59,7 @@ def with_langgraph(release, url):
 def with_openai(release, url):
     @agents.tool_input_guardrail
     def once(data):
-        if has_booked(data.context.tool_arguments.split('"')[3]):
+        if has_booked(**json.loads(data.context.tool_arguments)):
             return agents.ToolGuardrailFunctionOutput.reject_content("already booked")
         return agents.ToolGuardrailFunctionOutput.allow()
 
@@ -65,26 +67,28 @@ def with_openai(release, url):
     model = agents.OpenAIChatCompletionsModel("scripted", agents.AsyncOpenAI(base_url=url, api_key="none"))
     book = agents.function_tool(release.tool, name_override=release.tool.name, tool_input_guardrails=[once])
     agent = agents.Agent(f"{release.name}-openai", model=model, tools=[book, agents.function_tool(refund)])
-    return DurableRunner(RULES).served(agent)
+    runner = DurableRunner(RULES)
+    release.inline["inline openai"] = lambda prompt: runner.run(agent, prompt)
+    return runner.served(agent)
 
 
 def with_pydantic(release, url):
     async def once(context, *, call, tool_def, args):
-        if call.tool_name != "refund" and has_booked(args["order"]):
+        if call.tool_name != "refund" and has_booked(**args):
             raise pydantic_ai.ModelRetry("already booked")
         return args
 
     def retrying_refund(order: str, what: str) -> None:
         raise pydantic_ai.ModelRetry("the account is locked")
 
-    return durable_pydantic_ai.served(
-        pydantic_ai.Agent(
-            OpenAIChatModel("scripted", provider=OpenAIProvider(base_url=url, api_key="none")),
-            name=f"{release.name}-pydantic",
-            tools=[
-                pydantic_ai.Tool(release.tool, name=release.tool.name),
-                pydantic_ai.Tool(retrying_refund, name="refund"),
-            ],
-            capabilities=[Hooks(before_tool_execute=once), durable_pydantic_ai.HoldfastDurability(RULES)],
-        )
+    agent = pydantic_ai.Agent(
+        OpenAIChatModel("scripted", provider=OpenAIProvider(base_url=url, api_key="none")),
+        name=f"{release.name}-pydantic",
+        tools=[
+            pydantic_ai.Tool(release.tool, name=release.tool.name),
+            pydantic_ai.Tool(retrying_refund, name="refund"),
+        ],
+        capabilities=[Hooks(before_tool_execute=once), durable_pydantic_ai.HoldfastDurability(RULES)],
     )
+    release.inline["inline pydantic"] = agent.run
+    return durable_pydantic_ai.served(agent)

@@ -6,6 +6,7 @@ Each effect has the path of its node as the argument `what`, and writes that int
 import asyncio
 import contextlib
 import os
+import time
 from pathlib import Path
 
 from programs import World
@@ -13,7 +14,10 @@ from programs import World
 import holdfast_agents as hf
 
 FRAMEWORKS = ["langgraph", "openai", "pydantic"]
-LEAVES = ["book", "book", "book", "tool", "mail", "bad undo", "owed", "lost", "unsent", "job", "agent"]
+# The workflow's own code calls these agents, and the others are children. A graph needs a run of its own.
+INLINE = ["inline openai", "inline pydantic"]
+LEAVES = ["book", "book", "tool", "mail", "slow undo", "bad undo", "edited", "owed", "lost", "unsent", "job"]
+LEAVES += ["agent", "agent"]
 WAITS = ["gate", "gate", "gate", "bug", "bug", "lock", "result", "refusal"]
 # The runs of these nodes are children, and those of the others are sagas of their own.
 CHILDREN = ["child", "child", "undone child"]
@@ -34,7 +38,7 @@ def generate(chance, leaves=LEAVES, waits=WAITS, path="0", depth=2):
     ]
     if path == "0":
         kinds = ["book", *kinds, chance.choice(waits)]
-    kinds = [chance.choice(FRAMEWORKS) if kind == "agent" else kind for kind in kinds]
+    kinds = [chance.choice(FRAMEWORKS + INLINE * is_async) if kind == "agent" else kind for kind in kinds]
     plan = {path: {"kinds": kinds, "is_async": is_async, "together": is_async and chance.random() < 0.25}}
     for index, kind in enumerate(kinds):
         if kind in CHILDREN + STARTS:
@@ -60,6 +64,11 @@ def unbook(order: str, what: str) -> None:
     note(order, "undone", what)
 
 
+def unbook_slowly(order: str, what: str) -> None:
+    time.sleep(0.3)
+    note(order, "undone", what)
+
+
 def unbook_later(order: str, what: str) -> None:
     if not is_repaired(order):
         raise hf.Refused("the airline is closed")
@@ -76,6 +85,16 @@ def book(order: str, what: str) -> str:
     """Books a seat."""
     note(order, "done", what)
     return "booked"
+
+
+def charge(order: str, what: str, cents: int) -> None:
+    note(order, "done", what)
+    note(order, "charged", f"{what} {cents}")
+
+
+def pay_back(order: str, what: str, cents: int) -> None:
+    note(order, "undone", what)
+    note(order, "paid back", f"{what} {cents}")
 
 
 def refund(order: str, what: str) -> None:
@@ -100,9 +119,11 @@ class Release:
     def __init__(self, name):
         self.name = name
         self.tool = hf.tool(book, name=f"book_{name}", undo=unbook)
+        # The functions that ask an agent, by the kinds of INLINE.
+        self.inline = {}
         self.forms = {
-            True: hf.Workflow(self._waiting, name=f"{name}-async", refusals=()),
-            False: hf.Workflow(self._blocking, name=f"{name}-blocking", refusals=()),
+            True: hf.Workflow(self._waiting, name=f"{name}-async"),
+            False: hf.Workflow(self._blocking, name=f"{name}-blocking"),
         }
 
     def workflow(self, order, what):
@@ -174,6 +195,10 @@ class Release:
             raise NameError("a typo")
         if kind in FRAMEWORKS:
             return run.child(f"{self.name}-{kind}", f"{order} {what}")
+        if kind in INLINE:
+            return self.inline[kind](f"{order} {what}")
+        if kind == "edited":
+            return run.step(charge, order, what, 900, approve=True, undo=pay_back)
         if kind in CHILDREN:
             undo = {"undo": unbook_all} if kind == "undone child" else {}
             return run.child(self.workflow(order, what), order, what, **undo)
@@ -186,6 +211,7 @@ class Release:
         function, options = {
             "tool": (self.tool, {}),
             "mail": (book, {}),
+            "slow undo": (book, {"undo": unbook_slowly}),
             "bad undo": (book, {"undo": unbook_later}),
             "owed": (refund, {"approve": True}),
             "starting step": (self.start, {"undo": unbook}),

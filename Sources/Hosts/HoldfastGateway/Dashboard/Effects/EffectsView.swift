@@ -58,7 +58,7 @@ struct EffectsView: Sendable {
                 switch effect.undoMark {
                 case .done?, .byParent?: Tone.good.mark("undone")
                 case .failed?: Tone.bad.mark("not undone")
-                case .claimed?, .begun?, .byRun?, nil: Tone.wait.mark("begun")
+                case .begun?, .byRun?, nil: Tone.wait.mark("begun")
                 }
             let run: Markup = "<a href=\"/runs/\(effect.undoRun.inPath)\">\(effect.undoRun)</a>"
             return "<tr>\(heading(effect, ""))\(.cell("State", state))\(.cell("Undo", run))</tr>"

@@ -31,10 +31,8 @@ extension Dashboard {
     }
 
     /// The part of a run's own page.
-    static func unfinishedWork(of run: UnfinishedRun?, mayResume: Bool, _ caller: Caller) -> Markup {
-        let advice: Markup = """
-            Finish this by hand\(.when(mayResume, " or resume the run")). Dismiss it when nothing is left to do.
-            """
+    static func unfinishedWork(of run: UnfinishedRun?, _ caller: Caller) -> Markup {
+        let advice: Markup = "Dismiss it when nothing is left to do."
         let content: Markup = run.map { "<h2>Unfinished work</h2>\(section(of: $0, advice, caller))" } ?? ""
         return "<div id=\"unfinished\">\(content)</div>"
     }
@@ -42,7 +40,8 @@ extension Dashboard {
     private static func section(of run: UnfinishedRun, _ footnote: Markup, _ caller: Caller) -> Markup {
         let items = Markup(run.work.prefix(10)) { work in
             let details: Markup = "<p><code>\(.cut(work.arguments, to: 200))</code> \(.cut(work.reason, to: 400))</p>"
-            return "<h3 class=\"reason\">\(work.summary)</h3>\(.when(run.exists, details))"
+            let action: Markup = "<p>To settle it: <code>\(work.action ?? "")</code></p>"
+            return "<h3 class=\"reason\">\(work.summary)</h3>\(.when(run.exists, details))\(action)"
         }
         let rest = Markup.when(run.work.count > 10, "<p>The run owes \(run.work.count - 10) more.</p>")
         let fields = [("run", run.id), ("ended", RQTime.format(run.ended))]

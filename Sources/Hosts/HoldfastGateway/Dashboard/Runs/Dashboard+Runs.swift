@@ -92,7 +92,7 @@ extension Dashboard {
             .runs, tone, headline, refresh: run.status.isOver ? 10 : 1,
             """
             \(misfit ?? "")\(unserved ?? "")\(childNotice ?? "")\(Self.facts(listed, view, timeline, task: entries))
-            \(Self.unfinishedWork(of: unfinished, mayResume: mayResume && finalReason == nil, call.caller))
+            \(Self.unfinishedWork(of: unfinished, call.caller))
             \(try await cards(open, call.caller))\(awaited)\(published)
             \(answer ?? "")\(end.map(Self.failure) ?? "")
             \(Markup(end?.unused ?? []) { "<p class=\"risk\">Not used: \(.cut($0, to: 600))</p>" })
