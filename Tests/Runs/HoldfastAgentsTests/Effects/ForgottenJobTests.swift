@@ -64,6 +64,8 @@ import Testing
         let job = AnyTool.job(name: "pay", description: "", parameters: .object(), function: "pay", queue: bank)
         let payer = try Agent.scripted([job], .init(calls: [.init("pay")]), .init(say: "Paid."))
         var handlers = HandlerRegistry(locks: marksJobs ? servers.locks : nil)
+        // A worker without lock nodes would refuse the store.
+        if !marksJobs { handlers.connectLocks = { nil } }
         runs.serve(in: &handlers) { _ in payer }
         handlers.register("pay") { (_: Nothing, _: JobContext) in payments.add("paid") }
         var configuration = WorkerConfiguration()

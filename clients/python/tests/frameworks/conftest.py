@@ -1,4 +1,5 @@
 import os
+import sys
 from contextlib import ExitStack
 
 import pytest
@@ -22,6 +23,13 @@ def scripted(monkeypatch):
             return model
 
         yield start
+
+
+@pytest.fixture(autouse=True)
+def own_runners():
+    """The table of a runner holds for the SDK's plain Runner until the garbage collector has found that runner."""
+    if module := sys.modules.get("holdfast_agents.openai_agents._plain_calls"):
+        module.tables.clear()
 
 
 @pytest.fixture(scope="session")
