@@ -10,6 +10,7 @@ package enum Audit {
     package enum Action: String, Sendable {
         case answer, cancel, resume, fork, delete, erase, attach
         case undo, dismiss
+        case acceptPrompt = "accept_prompt"
         case setSwitch = "set_switch"
         case setCap = "set_cap"
         case removeCap = "remove_cap"

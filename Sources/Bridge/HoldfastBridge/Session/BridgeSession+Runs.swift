@@ -209,6 +209,13 @@ extension BridgeSession {
     }
 
     /// A page of a run's journal. With `wait` it is empty only if the run is over.
+    /// The first of the steps with these keys that a conflict has stopped, and whose agent has not read again.
+    func ignoredConflict(_ fields: Fields) async throws -> JSONValue {
+        let calls = CallTable(try await servers.runs().entries(of: try fields.text("run")))
+        let keys = Set(fields.json.texts("keys"))
+        return calls.ignoredConflicts.first { keys.contains($0.wanted.id) }.map { .string($0.wanted.id) } ?? .null
+    }
+
     func journal(_ fields: Fields) async throws -> JSONValue {
         let (run, runs): (String, AgentRuns) = (try fields.text("run"), try await servers.runs())
         let after: Int = Int(max(0, try fields.optionalInteger("after") ?? 0))

@@ -192,6 +192,8 @@ package final class BridgeSession: Sendable {
         case "run.unfinished": return try await unfinishedRuns(fields)
         case "run.dismiss": return .bool(try await servers.runs().effects.dismiss(try fields.text("run"), by: person))
         case "run.journal": return try await journal(fields)
+        case "run.conflict": return try await ignoredConflict(fields)
+        case "run.prompt": return .bool(try await servers.runs().isAccepted(promptChange: try fields.text("change")))
         case "run.cancel": return try await cancelRun(fields)
         case "run.reopen": return try await reopenRun(fields)
         case "run.questions": return try await questions(of: try fields.optionalText("run"))

@@ -187,6 +187,9 @@ struct StepContext: Sendable {
         if step.flag("repeats") { order.tool.rules.repeater = repeater { openRequest($0) ?? request } }
         order.readers = try readers(step, for: request)
         order.role = try step.optionalText("role").flatMap(StepRole.init(rawValue:))
+        if let id = try step.optionalText("prompt_change") {
+            order.promptChange = PromptChange(id: id, words: try step.text("prompt_words"))
+        }
         order.heldLocks = Set(try step.texts("held"))
         order.blocksCode = step.flag("blocks_loop")
         if var described = step["undo"].map(Fields.init) {

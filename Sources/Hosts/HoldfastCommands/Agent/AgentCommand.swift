@@ -17,7 +17,8 @@ struct AgentCommand: AsyncParsableCommand {
         subcommands: [
             AgentNew.self, AgentCheck.self, AgentRun.self, AgentList.self, AgentShow.self, AgentWatch.self,
             AgentApprovals.self, AgentApprove.self, AgentDeny.self, AgentUnfinished.self, AgentDismiss.self,
-            AgentSay.self, AgentSend.self, AgentResume.self, AgentCancel.self, AgentFork.self, AgentExport.self,
+            AgentSay.self, AgentSend.self, AgentResume.self, AgentAcceptPrompt.self, AgentCancel.self, AgentFork.self,
+            AgentExport.self,
             AgentDelete.self, AgentForgetIDs.self, AgentErase.self, AgentArchive.self, AgentEncrypt.self,
             AgentSchedule.self,
         ])

@@ -30,10 +30,14 @@ extension CallExecutor {
         let successor: Successor? = end.next.flatMap { state.successor(of: run, $0) }
         if let successor { (end.successor, end.reason) = (successor.id, "continued as \(successor.id)") }
         end.unused = wanted.unused + (successor == nil ? state.unread : []) + state.calls.unusedApprovals
+        // A workflow learns of such a conflict from its agent.
+        if state.calls.caller == .model || state.summary.framework != nil {
+            end.noteIgnoredConflicts(in: state.calls, hasParent: state.request?.parent != nil)
+        }
         if end.status != .completed, state.request?.parent != nil || state.request?.undoes != nil {
             end.effects = state.effects { isPure($0.wanted.tool) }
         }
-        if end.status == .failed, end.effects != nil, state.calls.caller == .program {
+        if end.status == .failed, end.effects != nil, end.conflict == nil, state.calls.caller == .program {
             end.conflict = state.calls.current.lazy.compactMap(\.refusal).first
         }
         // The parent must not take this end for a failure without any effect.

@@ -114,7 +114,7 @@ extension CallExecutor {
         {
             try await note(state.calls.end(index, order, .failed(failure)), index)
         } else {
-            record(.conflicted(state.calls.place(index), conflict))
+            record(conflict, index, order)
             try await note(state.calls.event(after: conflict, index, order), index)
         }
         guard case .failed(let message)? = state.calls[index].outcome else { return }
@@ -131,8 +131,14 @@ extension CallExecutor {
             return .failed(failure)
         }
         let conflict: Conflict = known ?? serviceConflict(index, order)
-        record(.conflicted(state.calls.place(index), conflict))
+        record(conflict, index, order)
         return .conflict(known == nil ? conflict.description : message)
+    }
+
+    private mutating func record(_ found: Conflict, _ index: Int, _ order: CallOrder) {
+        var conflict = found
+        conflict.isOfModel = order.readers != nil
+        record(.conflicted(state.calls.place(index), conflict))
     }
 
     private func serviceConflict(_ index: Int, _ order: CallOrder) -> Conflict {

@@ -20,6 +20,10 @@ extension StepDriver {
     /// - Returns: whether the run goes on at once.
     mutating func prepareRecovery(after end: inout RunEnd, staysOpen: Bool) -> Bool {
         guard !isEnding else { return false }
+        if let promptChange {
+            end.recovery = RunRecovery(after: promptChange, canCancel: staysOpen)
+            return false
+        }
         guard end.mustPark else {
             guard source.channel?.canRewind == true, let consumed = source.channel?.consumed,
                 var recovery = executor.state.recovery(ofCodeThatFits: consumed, isPure: isPure)

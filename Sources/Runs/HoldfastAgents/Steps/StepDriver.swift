@@ -37,6 +37,8 @@ package struct StepDriver {
     var cleanup = Cleanup()
     /// In words: the steps that the code would have made after its cancellation, and could not.
     var leftOut: [String] = []
+    /// Set if this is why the code does not fit.
+    var promptChange: PromptChange?
     /// Passes events on to the next run of the thread.
     var forward: @Sendable ([Mailbox.Event]) async throws(RunError) -> Void = { _ in }
     /// Once this is set, no step is made but those that clean up.
@@ -173,6 +175,10 @@ package struct StepDriver {
         case .changed(let step, let recorded, let wanted):
             if isEnding, !isCheck, !knowsUndos, channel.abandonOrder(after: phase) { return true }
             throw .changed(.changed(run: executor.run, step: step, recorded: recorded, wanted: wanted))
+        case .reworded(let change):
+            if isEnding, !isCheck, !knowsUndos, channel.abandonOrder(after: phase) { return true }
+            promptChange = change
+            throw .changed(.wrongState(change.reason))
         case .live(let hasNewSteps, let isWaiting):
             if isCheck || executor.state.undoing != nil {
                 if isWaiting, let refusal { throw refusal }

@@ -37,7 +37,7 @@ extension CallTable {
         if mayBeUnderWay(index, order.tool) {
             return escalate(index, order, "an earlier try may have taken effect, and \(conflict.anonymous.summary)")
         }
-        guard order.undoneStep != nil else { return end(index, order, .failed(conflict.description)) }
+        guard order.undoneStep != nil else { return end(index, order, .failed(conflict.message(for: order.readers))) }
         var question: RunQuestion = question(index, order, .permission)
         let names: String = conflict.names.map(\.excerpt).joined(separator: ", ")
         let verb: String = conflict.cause == .changed ? "has" : "may have"

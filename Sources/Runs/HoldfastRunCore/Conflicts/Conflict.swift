@@ -33,6 +33,8 @@ public struct Conflict: Sendable, Hashable, CustomStringConvertible {
     var results: [String] = []
     /// For a person: how each stale strict read has changed, by its source.
     var changes: [String: String] = [:]
+    /// Whether a model has asked for the call, and not code that would get an exception.
+    package var isOfModel: Bool = false
 
     /// The sources of the stale reads under ``ReadSet/tagKey``.
     package var taggedSources: [String] { sources[ReadSet.tagKey] ?? [] }
@@ -70,6 +72,21 @@ public struct Conflict: Sendable, Hashable, CustomStringConvertible {
         }
         let fact: String = cause == .unknown ? "Holdfast cannot tell whether \(subject)" : subject
         return "Not done: \(fact) changed after you read \(them). Read \(them) again\(tools), then decide again."
+    }
+
+    /// The ``description`` for a model that may lack the tool of the stale read, because another agent has made it.
+    /// - Parameter tools: The model's reading tools. Nil for code.
+    func message(for tools: [String: AnyTool]?) -> String {
+        guard let tools, results.isEmpty else { return description }
+        // The reads that a child has from its parent name no tool.
+        let isForeign =
+            readers.isEmpty ? !sources.isEmpty && taggedSources.isEmpty : readers.contains { tools[$0] == nil }
+        guard isForeign else { return description }
+        let own = tools.values.filter { tool in names.contains(where: tool.rules.names.mayRead) }.map(\.name).min()
+        let next =
+            own.map { "Read it with \($0), then decide again." }
+            ?? "You cannot read it again, so do not repeat the call, and report that it was not made."
+        return "Not done: \(subject) \(cause == .unknown ? "may have" : "has") changed since it was read. \(next)"
     }
 
     /// The text for a person.

@@ -135,6 +135,7 @@ extension Conflict {
         if !changes.isEmpty { members["changes"] = JSONValue(texts: changes) }
         if calls != readers { members["calls"] = .texts(calls) }
         if subjects != names { members["subjects"] = .texts(subjects) }
+        if isOfModel { members["model"] = true }
         return members
     }
 
@@ -149,6 +150,7 @@ extension Conflict {
         changes = json["changes"]?.texts ?? [:]
         if json["calls"] != nil { calls = json.texts("calls") }
         if json["subjects"] != nil { subjects = json.texts("subjects") }
+        isOfModel = json["model"] == true
     }
 }
 

@@ -2,6 +2,8 @@
 package struct RunRecovery: Sendable, Hashable {
     package enum Action: Sendable, Hashable {
         case resume
+        /// An operator lets the recorded answers count for the ``PromptChange`` with this id.
+        case acceptPrompt(String)
         /// An operator must confirm it, because a step since the failure may have refunded the order.
         case rewind(RunRewind)
         /// The fork replaces the run.
@@ -16,6 +18,8 @@ package struct RunRecovery: Sendable, Hashable {
     package var canResume = true
     package var rewind: RunRewind?
     var forkPosition: Int?
+    /// The id of the ``PromptChange`` for which the code does not fit.
+    package private(set) var promptChange: String?
     private var isHeld = false
     /// False for a run that has ended.
     package var canCancel = true
@@ -28,10 +32,16 @@ package struct RunRecovery: Sendable, Hashable {
         canResume = !isHeld
     }
 
+    package init(after change: PromptChange, canCancel: Bool) {
+        promptChange = change.id
+        self.canCancel = canCancel
+    }
+
     /// The usual one comes first.
     package var actions: [Action] {
         let possible: [Action?] = [
-            isHeld ? .allow : nil, canResume ? .resume : nil, rewind.map(Action.rewind),
+            isHeld ? .allow : nil, promptChange.map(Action.acceptPrompt), canResume ? .resume : nil,
+            rewind.map(Action.rewind),
             forkPosition.map { .fork(at: $0) }, canCancel ? .cancel : nil,
         ]
         return possible.compactMap(\.self)
@@ -39,6 +49,7 @@ package struct RunRecovery: Sendable, Hashable {
 
     /// Tells an operator what to do about a run whose code has failed.
     package func advice(for run: String) -> String {
+        if let promptChange { return PromptChange.advice(on: promptChange) }
         let resume = "Remove the cause, and resume the run"
         let lastResort = canCancel ? "cancel it" : "start a new run"
         guard let rewind else { return canResume ? resume : "Resuming cannot repair this run: \(lastResort)" }
@@ -58,12 +69,14 @@ package struct RunRecovery: Sendable, Hashable {
         var members: [String: JSONValue] = ["resume": .bool(canResume)]
         members["rewind"] = rewind.map { .object($0.members) }
         members["fork"] = forkPosition.map { .integer(Int64($0)) }
+        members["prompt"] = promptChange.map(JSONValue.string)
         return .object(members)
     }
 
     init(stored json: JSONValue) {
         canResume = json["resume"] == true
         rewind = json["rewind"].map(RunRewind.init(stored:))
+        promptChange = json["prompt"]?.string
         forkPosition = json["fork"]?.integer.map { Int($0) }
     }
 }
@@ -73,6 +86,7 @@ extension RunRecovery.Action {
     package var json: JSONValue {
         switch self {
         case .resume: ["name": "resume"]
+        case .acceptPrompt(let change): ["name": "accept_prompt", "change": .string(change)]
         case .rewind(let rewind): ["name": "rewind", "steps": .texts(rewind.effects)]
         case .fork(let position): ["name": "fork", "at": .integer(Int64(position))]
         case .allow: ["name": "allow"]

@@ -88,6 +88,8 @@ package struct StepOrder: Sendable {
     /// Lets a client find the function of the undo by its name, if its code no longer asks for this step.
     package var undoReference: JSONValue?
     package var role: StepRole?
+    /// Set for a request to a model, if the journal has a conversation of its agent with another prompt.
+    package var promptChange: PromptChange?
     /// The names of the locks that the code holds while it asks for the step.
     package var heldLocks: Set<String> = []
     /// Whether the code waits for the step on the thread of its event loop, so that no other attempt gets on.

@@ -60,11 +60,18 @@ extension StepSequencer {
             if now < timer.due, timer.due <= stall.end { return .replaying }
         }
         let (number, name): (Int, String) = cancelled ?? unreached ?? (0, "")
-        if stall.isInspected, !stall.isStuck, !hasNewSteps {
+        // No client can tell what the tasks of a framework wait for, so a later request to its model counts as new.
+        let awaitsLaterAnswer = open.placed.contains { $0.key.step > number && $0.value.call.role == .request }
+        if stall.isInspected, !stall.isStuck, !hasNewSteps, !awaitsLaterAnswer {
             return .stalled(step: number, recorded: name, for: stall.length(at: now))
         }
         if cancelled != nil {
             return .changed(step: number, recorded: "\(name), which the code cancelled", wanted: "awaited")
+        }
+        if recorded.first?.call.wanted.role == .request,
+            let change = open.held.lazy.compactMap(\.order.promptChange).first
+        {
+            return .reworded(change)
         }
         let waiting = hasNewSteps ? open.held : open.placed.sorted { $0.key < $1.key }.map(\.value)
         let names = waiting.prefix(5).map { $0.call.name(inPlaceOf: recorded.first?.call.wanted) }

@@ -12,6 +12,8 @@ package struct StepSequencer: Sendable {
         case stalled(step: Int, recorded: String, for: Duration)
         /// It waits for steps, and the journal expects another one.
         case changed(step: Int, recorded: String, wanted: String)
+        /// It asks a model, and the journal expects that request with another prompt.
+        case reworded(PromptChange)
         /// It has ended, and does not fit the journal.
         case stopped
         case live(hasNewSteps: Bool, isWaiting: Bool)

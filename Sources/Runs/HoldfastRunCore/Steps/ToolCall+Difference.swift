@@ -6,6 +6,8 @@ extension ToolCall {
     /// what else differs.
     package func name(inPlaceOf recorded: ToolCall?) -> String {
         guard let recorded, recorded.tool == tool else { return tool }
+        // The key of such a request is a digest.
+        if role == .request, recorded.role == .request { return "\(tool) for another agent or another prompt" }
         let keys: (old: JSONValue, new: JSONValue) = (.string(recorded.id), .string(id))
         let difference: String? =
             Self.difference(try? JSONValue(text: recorded.arguments), try? JSONValue(text: arguments), at: [])

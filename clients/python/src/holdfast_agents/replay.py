@@ -180,7 +180,8 @@ async def replay_run(
     request = client._child.connection().request("run.replay", independent=True, **fields)
     try:
         while "event" in (message := await request.receive(False)):
-            run = Run(Execution(request, message | {"is_check": True}, is_attached=False), client, checkpoints=False)
+            event = message | {"is_check": True, "is_exported": entries is not None}
+            run = Run(Execution(request, event, is_attached=False), client, checkpoints=False)
             if blocks:
                 await in_thread(lambda run=run: finish(execute(run, code, blocks=True)))  # type: ignore[misc]
             else:

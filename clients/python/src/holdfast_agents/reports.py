@@ -18,11 +18,13 @@ class RunAction:
 
     name: str
     """One of "resume" for `client.resume(id)`, "rewind" for `client.resume(id, rewind=True)`, "fork", "cancel",
-    and "allow" for the lifting of a switch."""
+    "allow" for the lifting of a switch, and "accept_prompt" for `holdfast agent accept-prompt CHANGE`."""
     steps: list[str] = field(default_factory=list)
     """For a rewind: the steps with an effect that were made since the failure. Check them before you confirm."""
     at: int | None = None
     """For a fork: the number of steps to keep."""
+    change: str | None = None
+    """For a changed prompt: the id of that change."""
 
 
 @dataclass(frozen=True)
@@ -128,7 +130,7 @@ class RunInfo:
             fields.get("obstacle"),
             fields.get("overwriting", []),
             fields.get("successor"),
-            [RunAction(one["name"], one.get("steps", []), one.get("at")) for one in fields.get("actions", [])],
+            [RunAction(**one) for one in fields.get("actions", [])],
             [UnfinishedWork._read(one) for one in fields.get("unfinished", [])],
         )
 

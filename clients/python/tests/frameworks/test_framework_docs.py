@@ -45,7 +45,8 @@ class Bank:
 def guide():
     """The guide's blocks of code, and the names after its first one."""
     code, names = blocks("python/frameworks.md") + blocks("python/testing.md"), {"bank": Bank(), "orders": {}}
-    assert len(code) == 7, "a block of the guide has no test"
+    assert len(code) == 8, "a block of the guide has no test"
+    del code[4]  # test_pipelines.py runs it.
     exec(code[0], names)
     return code, names
 

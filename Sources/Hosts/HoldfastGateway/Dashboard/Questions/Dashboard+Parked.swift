@@ -18,6 +18,13 @@ extension Dashboard {
         }
     }
 
+    var promptEndpoint: Endpoint {
+        form("/prompt-changes", .operate, "Accepts the change of a prompt for all runs.", back: "/") { call, form in
+            try call.caller.requireAllRuns()
+            _ = try await services.runs.accept(promptChange: form["change"], by: call.caller.name)
+        }
+    }
+
     func parkedGroups(_ groups: [ParkedRuns], _ caller: Caller) async throws -> Markup {
         var sections: [Markup] = []
         for group in groups.prefix(Self.mostParkedGroups) {
@@ -39,13 +46,16 @@ extension Dashboard {
         return "<div id=\"parked\">\(.when(!sections.isEmpty, "<h2>Parked runs</h2>"))\(Markup(sections))</div>"
     }
 
-    /// These actions concern one run, because an operator must look at each.
+    /// Most of these actions concern one run, because an operator must look at each.
     private static func button(for action: RunRecovery.Action, of run: String, _ caller: Caller) -> Markup {
+        if case .acceptPrompt(let change) = action, caller.scopes.contains(.operate), caller.reach.isEverything {
+            return .button("/prompt-changes", "Accept the new prompt", [("change", change)])
+        }
         guard caller.scopes.contains(.run) else { return "" }
         switch action {
         case .rewind: return .button("/runs/\(run.inPath)/continue", "Rewind \(run)", [("rewind", "yes")])
         case .cancel: return .button("/runs/\(run.inPath)/cancel", "Cancel \(run)")
-        case .resume, .fork, .allow: return ""
+        case .resume, .acceptPrompt, .fork, .allow: return ""
         }
     }
 

@@ -24,7 +24,7 @@ extension Dashboard {
                 // Not back to the list: there the next question would be under the pointer.
                 return Response(local: QuestionCard.address(call["approval"], asked: form["asked"]))
             },
-            parkedEndpoint, dismissalEndpoint, questionGroupEndpoint,
+            parkedEndpoint, promptEndpoint, dismissalEndpoint, questionGroupEndpoint,
         ]
     }
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 from weakref import WeakKeyDictionary
@@ -56,10 +56,11 @@ async def request_step(
     waits: bool = True,
     blocks: bool = False,
     probe: Probe | None = None,
+    change: Mapping[str, str] | None = None,
 ) -> tuple[str, Any]:
     """Makes a request to a model a step, and another one after each pause. Returns the last key and the answer.
 
-    With `blocks`, neither this nor `request` suspends.
+    With `blocks`, neither this nor `request` suspends. `change` is that of a `Conversation`.
     """
     outage: Outage = Outage()
 
@@ -78,7 +79,8 @@ async def request_step(
         key: str = next_key()
         try:
             # The clients of models make their quick retries by themselves.
-            return key, await own_step(performer, "request", function, name="model", key=key, effect="pure", attempts=1)
+            options: dict[str, Any] = {"name": "model", "key": key, "effect": "pure", "attempts": 1}
+            return key, await own_step(performer, "request", function, change, **options)
         except (ModelOutage, hf.StepFailed) as failure:
             recorded = failure.__cause__ if isinstance(failure, hf.StepFailed) else failure
             if not isinstance(recorded, ModelOutage):

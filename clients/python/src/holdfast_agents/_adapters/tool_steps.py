@@ -9,8 +9,9 @@ import os
 import threading
 import warnings
 from collections import Counter
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal, TypeVar
 from weakref import WeakKeyDictionary
@@ -37,6 +38,18 @@ _FOUND: str = "$found"
 _FOUND_NOTE: str = "The answer to this call was lost. A look-up found that it took effect, with this result:"
 _counters: WeakKeyDictionary[hf.Run, Counter[str]] = WeakKeyDictionary()
 _thread: threading.local = threading.local()
+
+
+@dataclass(frozen=True)
+class StoppedWrites:
+    """The calls that conflicts have stopped since a workflow has called an agent."""
+
+    run: hf.Run
+    conflicts: dict[str, hf.Conflict] = field(default_factory=dict)
+    """By the keys of their steps."""
+
+
+stopped_writes: ContextVar[StoppedWrites | None] = ContextVar("holdfast_stopped_writes", default=None)
 
 
 @dataclass(frozen=True)
@@ -89,7 +102,7 @@ class ToolStep:
             self._follow_answer(run)
             return self._ended(run, await run.perform(self._step(run, call)))
         except hf.StepFailed as failure:
-            return _failure(failure)
+            return self._failed(run, failure)
 
     def perform_sync(self, run: hf.Run, function: Callable[[Any], Any]) -> Outcome:
         def call() -> Any:
@@ -104,7 +117,12 @@ class ToolStep:
                 self._follow_answer(run)
             return self._ended(run, run.sync.perform(self._step(run, call)))
         except hf.StepFailed as failure:
-            return _failure(failure)
+            return self._failed(run, failure)
+
+    def _failed(self, run: hf.Run, failure: hf.StepFailed) -> Outcome:
+        if isinstance(failure, hf.Conflict) and (stopped := stopped_writes.get()) is not None and stopped.run is run:
+            stopped.conflicts[self.key] = failure
+        return _failure(failure)
 
     def _follow_answer(self, run: hf.Run) -> None:
         if self.place is not None and (dispatch := answers.current.get()) is not None:
@@ -217,10 +235,12 @@ def recording_run() -> hf.Run | None:
     return hf.current_run() if hf.current_call() is None else None
 
 
-async def own_step(run: hf.Run, role: Role, function: Callable[[], Any], **options: Any) -> Any:
+async def own_step(
+    run: hf.Run, role: Role, function: Callable[[], Any], fields: Mapping[str, Any] | None = None, **options: Any
+) -> Any:
     """A step of the adapter itself. Pages show a request as a turn of the model, and hide bookkeeping."""
     with original_error():
-        return await run.perform(hf.Step(function).options(**options)._with_fields(role=role))
+        return await run.perform(hf.Step(function).options(**options)._with_fields(role=role, **fields or {}))
 
 
 def numbered(run: hf.Run, stem: str) -> str:

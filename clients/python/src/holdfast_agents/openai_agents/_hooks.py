@@ -26,7 +26,7 @@ from ._mcp import check_result
 from ._models import RecordedModel
 from ._plain_calls import check_plain_call
 from ._private import run_loop, tool_execution
-from ._scope import conversation_name, current_scope, recording_scope, replayable_scope
+from ._scope import conversation_of, current_scope, recording_scope, replayable_scope
 from ._session import RecordedSession
 from ._table import reachable
 from ._tools import executable, protected, refuse_unrecordable
@@ -124,7 +124,9 @@ def _conversation(agent: Agent[Any], input: Any, options: dict[str, Any]) -> Ite
     if outer.reserved_for is agent:
         scope, outer.reserved_for = outer, None
     else:
-        scope = outer.inner(conversation_name(outer.run, agent, input))
+        conversation = conversation_of(outer.run, agent, input)
+        scope = outer.inner(conversation.name)
+        scope.change = conversation.change
         scope.is_recorded = not outer.is_of_earlier_release
     scope.has_hooks = options.get("hooks") is not None
     # Earlier releases recorded only the session of the runner itself, which comes wrapped.

@@ -155,7 +155,9 @@ class RecordedModel(Model):
 
         while True:
             try:
-                key, recorded = await request_step(scope.run, lambda: scope.key("model"), ask, probe=probe)
+                key, recorded = await request_step(
+                    scope.run, lambda: scope.key("model"), ask, probe=probe, change=scope.change
+                )
                 response = _restored(recorded)
             except hf.StepFailed:
                 # Unless the model was asked, this failure is from before a crash. The SDK's next try has the next key.

@@ -14,6 +14,7 @@ import holdfast_agents as hf
 
 from .._adapters import contract
 from .._adapters.authors import conversation_path
+from .._adapters.conflicts import raising_conflicts
 from .._adapters.conversation import input_text, original_thread, run_is_live, streaming
 from .._adapters.kept_state import KeptState
 from .._adapters.pages import PAGE, Start, Turn, factories_of, page_agent
@@ -34,7 +35,7 @@ from ._pages import PageHooks, closing_of, page_input
 from ._plain_calls import tables
 from ._rejections import TRIPWIRES
 from ._result import Input, Result, SDKResult
-from ._scope import Scope, conversation_name, current_scope
+from ._scope import Scope, conversation_of, current_scope
 from ._session import RecordedSession
 from ._states import plain_input, run_id
 from ._streamed import Reader, StreamedResult
@@ -284,11 +285,11 @@ class DurableRunner:
         reader: Reader | None,
         options: dict[str, Any],
     ) -> SDKResult:
-        name, outer = conversation_name(run, agent, input), current_scope()
+        conversation, outer = conversation_of(run, agent, input), current_scope()
         is_of_earlier_release = not run.checkpoints and not run.patched("holdfast: inner agents of OpenAI's SDK")
         table = await checked_table(self._tools, agent, options.get("context"), outer.table if outer else None)
-        scope = Scope(run, table, name, agent, is_of_earlier_release)
-        scope.author = conversation_path(run, name, outer.author if outer else None)
+        scope = Scope(run, table, conversation.name, agent, is_of_earlier_release, change=conversation.change)
+        scope.author = conversation_path(run, scope.name, outer.author if outer else None)
         scope.is_whole_run = call is not None
         scope.interrupts, scope.context = self._interrupts, options.get("context")
         is_started: bool = call is not None and (call.is_started or PAGE in call.details)
@@ -304,10 +305,11 @@ class DurableRunner:
         options = options | {"session": None if session is None else RecordedSession(session, scope, bool(original))}
         result: SDKResult
         with scope.entered():
-            if reader is None:
-                result = await Runner.run(agent, input, **options)
-            else:
-                await reader.read(result := Runner.run_streamed(agent, input, **options))
+            async with raising_conflicts(run):
+                if reader is None:
+                    result = await Runner.run(agent, input, **options)
+                else:
+                    await reader.read(result := Runner.run_streamed(agent, input, **options))
         if result.interruptions and not self._interrupts:
             raise UserError(
                 "a hosted MCP tool asks for an approval, which Holdfast cannot give: set on_approval_request"

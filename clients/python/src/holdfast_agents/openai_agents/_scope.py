@@ -15,6 +15,7 @@ import holdfast_agents as hf
 
 from .._adapters.authors import conversation_path
 from .._adapters.conversation import Streaming
+from .._adapters.prompts import Conversation, begin_conversation
 from .._adapters.tool_steps import digest, last_numbered, next_numbered, numbered
 from .._values.references import Reference, weak_reference
 from ._states import plain_input
@@ -33,6 +34,8 @@ class Scope:
     is_of_earlier_release: bool = False
     """Such a journal has a step for each read of a session, and none for agents that the SDK's Runner has started."""
     is_recorded: bool = True
+    change: dict[str, str] = field(default_factory=dict)
+    """That of its `Conversation`."""
     session_id: str | None = None
     on_refusal: Reference = lambda: None
     """A weak reference to the function that tells the session that the provider has refused its latest items."""
@@ -112,10 +115,9 @@ def replayable_scope() -> Scope | None:
     return scope if (scope := recording_scope()) is not None and scope.is_recorded else None
 
 
-def conversation_name(run: hf.Run, agent: Agent[Any], input: Any) -> str:
-    """The input is part of the name, so that agents which run side by side never get each other's answers."""
+def conversation_of(run: hf.Run, agent: Agent[Any], input: Any) -> Conversation:
     outer = _current.get()
-    return numbered(run, digest([outer and outer.name, agent.name, plain_input(input)]))
+    return begin_conversation(run, outer.name if outer else None, agent.name, plain_input(input))
 
 
 def parsed_arguments(text: str) -> Any:

@@ -108,7 +108,9 @@ class _BoundOperation:
                 waits: bool = not _has_fallback(context)
                 probe = Probe(lambda: self._probe(params), None if scope().turn is None else _note_refusal)
                 scope().model_stem = stem
-                key, recorded = await request_step(run, lambda: numbered(run, stem), execute, waits=waits, probe=probe)
+                key, recorded = await request_step(
+                    run, lambda: numbered(run, stem), execute, waits=waits, probe=probe, change=scope().change
+                )
             else:
                 key = numbered(run, stem)
                 role: Role = None if is_users else "bookkeeping"

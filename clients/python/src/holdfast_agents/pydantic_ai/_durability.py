@@ -32,13 +32,15 @@ from pydantic_core import to_jsonable_python
 import holdfast_agents as hf
 
 from .._adapters.authors import conversation_path
+from .._adapters.conflicts import raising_conflicts
 from .._adapters.conversation import streaming
+from .._adapters.prompts import begin_conversation
 from .._adapters.tables import (
     Tools,
     read_table,
     reject_inside_step,
 )
-from .._adapters.tool_steps import digest, numbered, recording_run
+from .._adapters.tool_steps import recording_run
 from .._collisions import warn
 from .._effect_origin import within_agent
 from .._execution.recording import setting
@@ -127,10 +129,9 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
             if hf.current_call() is None:
                 self._pass_unrecorded(ctx)
             return await super().wrap_run(ctx, handler=handler)
-        # A workflow may run agents side by side, and they may start in another order after a crash. Pydantic AI's own
-        # run_id cannot tell them apart, because it is random.
         prompt = to_jsonable_python(ctx.prompt, bytes_mode="base64", fallback=lambda part: type(part).__name__)
-        own = Scope(numbered(run, digest([scope().name, self.name, prompt])), run=run)
+        conversation = begin_conversation(run, scope().name, self.name, prompt)
+        own = Scope(conversation.name, conversation.change, run=run)
         is_inner: bool = scope().run is run
         own.author = conversation_path(run, own.name, scope().author if is_inner else None)
         own.callers_deps = scope().callers_deps if is_inner else ctx.deps
@@ -141,7 +142,8 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
         if isinstance(delegation := supplier.get(), _Delegation):
             own.inherited, own.known_names = delegation.unmatched, set(scope().known_names)
         with setting(current_scope, own), setting(supplier, None), within_agent(getattr(ctx.agent, "name", None)):
-            return await super().wrap_run(ctx, handler=handler)
+            async with raising_conflicts(run):
+                return await super().wrap_run(ctx, handler=handler)
 
     async def wrap_model_request(
         self, ctx: RunContext[AgentDepsT], *, request_context: ModelRequestContext, handler: WrapModelRequestHandler

@@ -23,6 +23,8 @@ class Scope:
 
     name: str = ""
     """Is a part of the key of each step."""
+    change: dict[str, str] = field(default_factory=dict)
+    """That of its `Conversation`."""
     author: str = ""
     """The path of this conversation, on whose reads its writes rest."""
     reading: dict[str, CallRules] = field(default_factory=dict)
