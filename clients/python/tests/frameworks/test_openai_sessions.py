@@ -90,6 +90,6 @@ def test_the_next_run_learns_what_a_cancelled_one_has_done(scripted, client, nam
     for id in (f"{name}-2", f"{name}-3"):
         assert runner.run_sync(agent, "Hello.", id=id, session=session).final_output == "Hello."
     paid, failed, wired, mailed = (message.text for message in model.requests[-1] if message.call_id)
-    assert "succeeded" in paid and "no effect" in wired and "unknown" in failed
-    assert "mail: The call was made and succeeded" in mailed and "fail: The run ended during this call" in mailed
+    assert "succeeded" in paid and "Not done" in wired and "unknown" in failed
+    assert "mail: The call was made and succeeded" in mailed and "fail: The outcome of this call is unknown" in mailed
     assert len(asyncio.run(session.get_items())) == 1 + 8 + 4

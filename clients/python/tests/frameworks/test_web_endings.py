@@ -15,7 +15,7 @@ from web_shop import FRAMEWORKS, decide, refund, shops
 
 import holdfast_agents as hf
 from holdfast_agents import web
-from holdfast_agents._adapters.pages import FAILED, NOT_MADE
+from holdfast_agents._adapters.call_states import FAILED, NOT_MADE
 from holdfast_agents._adapters.turn_taking import NOTICE
 from holdfast_agents.web._answer import STAFF_NOTICE
 

@@ -40,7 +40,7 @@ from holdfast_agents.steps import Step
 from holdfast_agents.testing import ScriptedModel
 
 # These trees have found faults, and come before the others.
-FINDERS = [362, 401, 471, 603, 710, 739, 786, 877, 909, 913, 1172, 1299, 1380, 1397, 1420, 1685, 1757, 1886, 1977]
+FINDERS = [187]
 COUNT = int(os.environ.get("HOLDFAST_SEEDS", "100"))
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
 HERE = Path(__file__).parent

@@ -11,10 +11,11 @@ from weakref import WeakKeyDictionary
 import holdfast_agents as hf
 
 from .._execution import recording
+from .call_states import UNKNOWN
 from .journal_steps import journal_steps
 from .masks import masked
 from .page_items import mark_failed, unmark_failed, unordered_items
-from .pages import UNKNOWN, Effect, call_digest
+from .pages import Effect, call_digest
 from .tool_steps import Outcome, ToolStep
 
 _NOT_REPEATED: str = "An earlier answer to this message has made this call, so it was not repeated. Its result was:"

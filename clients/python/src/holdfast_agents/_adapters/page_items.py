@@ -13,8 +13,9 @@ import holdfast_agents as hf
 from .._execution.emitter import Emitter
 from .._values.encoding import to_json
 from ..emitting import Part
+from .call_states import FAILED
 from .masks import masked
-from .pages import FAILED, ITEM, PAGE
+from .pages import ITEM, PAGE
 from .tool_steps import as_text, beginning
 
 # JSON inside JSON is at most twice as long, and an event has 64 KiB.

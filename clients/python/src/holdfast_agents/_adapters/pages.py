@@ -16,6 +16,7 @@ import holdfast_agents as hf
 
 from .._client.options import Order, RunOptions
 from .._values.encoding import to_json
+from .call_states import CallState
 from .stored_calls import Factory
 from .tool_steps import digest
 
@@ -28,12 +29,6 @@ _OWN_EVENTS: frozenset[str] = frozenset(
     {"STATE_SNAPSHOT", "STATE_DELTA", "ACTIVITY_SNAPSHOT", "ACTIVITY_DELTA", "CUSTOM"}
     | {"file", "source-url", "source-document"}
 )
-NOT_MADE: str = "Not done: the request ended before this call was made."
-UNKNOWN: str = "The outcome of this call is unknown. It may have taken effect, so do not make it again."
-DENIED: str = "Not done: this call was not allowed."
-FAILED: str = "The call has failed."
-
-CallState = Literal["not made", "denied", "failed", "unknown", "asking", "deferred", "done"]
 
 
 @dataclass(frozen=True)

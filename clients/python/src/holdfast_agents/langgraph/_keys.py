@@ -104,7 +104,7 @@ class Task:
                 variants += [] if request in variants else [request]
             return CallKey(answered_key(answer, call, variants.index(request), mask), _group(answer), released)
         # Code that makes an equal call twice means two calls, unless it passes on one call of a model.
-        text = f"{self.prefix(name)}{digest([request, id if call else self._count(request)])}"
+        text = code_key(self.task.id, name, arguments, id if call else self._count(request), mask)
         self.keys.add(text)
         answer = answer or self._asking_answer(name, arguments)
         return CallKey(text, text if answer is None else _group(answer), released if id else text)
@@ -117,7 +117,7 @@ class Task:
 
     def prefix(self, name: str) -> str:
         """Begins the keys of all calls that the task's own code makes to this tool."""
-        return f"{digest([self.task.id, name])}."
+        return code_prefix(self.task.id, name)
 
     def _count(self, stem: str) -> int:
         with self._lock:
@@ -171,6 +171,15 @@ def _graph_author(loop: PregelLoop, parent: Task | None, cohorts: Cohorts) -> st
     number = "".join(filter(str.isdigit, loop.checkpoint_ns[-1:]))
     path = below(parent.graph_author, "|".join(loop.checkpoint_ns))
     return cohorts.begin(path, f"{_cohort(parent.task, parent.loop)} graph {number}")
+
+
+def code_prefix(task: str, name: str) -> str:
+    return f"{digest([task, name])}."
+
+
+def code_key(task: str, name: str, arguments: Any, which: object, mask: Callable[[str], str]) -> str:
+    """`which` tells equal calls apart: the id that a model has given the call, or its number."""
+    return code_prefix(task, name) + digest([_masked_digest([name, arguments], mask), which])
 
 
 def answered_key(answer: AIMessage, call: ToolCall, variant: int, mask: Callable[[str], str]) -> str:

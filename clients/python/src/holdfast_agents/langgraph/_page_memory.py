@@ -13,7 +13,8 @@ from langgraph.pregel import Pregel
 
 import holdfast_agents as hf
 
-from .._adapters.pages import CallState, Start
+from .._adapters.call_states import CallState
+from .._adapters.pages import Start
 from .._execution.recording import setting
 from ._endings import messages_in
 from ._saver import HoldfastSaver, Writer, current_writer

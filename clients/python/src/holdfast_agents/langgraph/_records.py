@@ -9,6 +9,7 @@ from typing import Any
 
 import holdfast_agents as hf
 
+from .._adapters.journal_steps import JournalStep, journal_steps
 from .._adapters.tool_steps import Outcome, _failure, _outcome, digest
 
 
@@ -64,30 +65,15 @@ def is_interrupt(outcome: Outcome) -> bool:
 
 
 def _steps(run: str, journal: list[dict[str, Any]]) -> Iterator[tuple[str, Record]]:
-    positions: list[list[dict[str, Any]]] = []
-    begun: set[str] = set()
-    ends: dict[str, dict[str, Any]] = {}
-    for entry in journal:
-        kind, data = entry["kind"], entry["data"]
-        if kind == "planned":
-            positions.append(list(data["steps"]))
-        elif kind == "joined":
-            positions[-1] += data["steps"]
-        elif kind == "called":
-            begun.add(data["call"])
-            ends.pop(data["call"], None)
-        elif kind == "ended":
-            ends[data["call"]] = data
-    for position, steps in enumerate(positions, start=1):
-        for index, step in enumerate(steps):
-            place = f"{position}:{index}"
-            record = Record(step["tool"])
-            if place in begun:
-                record = replace(record, idempotency_key=f"{run}:{place}", is_uncertain=True)
-            yield step["id"], _ended(record, ends[place]) if place in ends else record
+    for step in journal_steps(journal):
+        record = Record(step.name)
+        if step.has_begun:
+            record = replace(record, idempotency_key=f"{run}:{step.place}", is_uncertain=True)
+        yield step.key, record if step.end is None else _ended(record, step)
 
 
-def _ended(record: Record, end: dict[str, Any]) -> Record:
+def _ended(record: Record, step: JournalStep) -> Record:
+    end: dict[str, Any] = step.end or {}
     # The journal has only the beginning of a large result, so a person must decide about that call.
     if "result" in end and "omitted" not in end:
         outcome = _outcome(end["result"])
@@ -96,7 +82,7 @@ def _ended(record: Record, end: dict[str, Any]) -> Record:
         return replace(record, outcome=None if is_interrupt(outcome) else outcome, is_uncertain=False)
     if end.get("mayHaveTakenEffect", True):
         return replace(record, is_uncertain=True)
-    if record.idempotency_key is None and not end.get("denied"):
+    if record.idempotency_key is None and not step.is_denied and not step.is_stale:
         return record  # The end of its run has ended it.
     failure = hf.StepFailed(record.tool, end["failed"], may_have_taken_effect=False)
     return replace(record, outcome=_failure(failure), is_uncertain=False)

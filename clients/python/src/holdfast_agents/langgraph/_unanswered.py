@@ -12,22 +12,18 @@ from langgraph.channels import LastValue, Topic
 from langgraph.checkpoint.base import WRITES_IDX_MAP, CheckpointTuple
 from langgraph.prebuilt import ToolNode
 from langgraph.pregel import Pregel
-from langgraph.types import Overwrite
+from langgraph.types import Overwrite, StateSnapshot
 
+from .._adapters.call_states import NOT_MADE, UNKNOWN
 from .._adapters.failures import REFUSED_RESULT
-from .._adapters.pages import NOT_MADE
 from .._adapters.tool_steps import as_text
 from ._descriptions import readable
-from ._keys import ANSWERED, answered_key
+from ._keys import ANSWERED, answered_key, code_key, code_prefix
 from ._private import NULL_TASK_ID
 from ._records import Record
 from ._saver import HoldfastSaver
 from ._table import recorded_tools
 
-_UNKNOWN: str = (
-    "The request ended before this call had a result. It may have taken effect, so do not make it again before you "
-    "have checked that."
-)
 _FILTERS: frozenset[str] = frozenset(
     {"content_filter", "content_filtered", "guardrail_intervened", "prohibited_content", "refusal", "safety"}
 )
@@ -45,27 +41,53 @@ def answer_open_calls(
     if (saved := saver.get_tuple(config)) is None:
         return
     kept = _by_channel(graph, saved.config)
-    if not any(map(open_calls, kept.values())):
+    # Without a recorded call, a subgraph has done nothing that the model must learn of.
+    inner = dict(_in_subgraphs(graph, graph.get_state(config, subgraphs=True), kept)) if records else {}
+    if not inner and not any(map(open_calls, kept.values())):
         return
     # A new input discards what the tasks of the last checkpoint have written. Only the live state has that.
     live = _by_channel(graph, config)
     given = {_answered_id(message) for message in _items(input)}
     tool_nodes = [node.bound for node in graph.nodes.values() if isinstance(node.bound, ToolNode)]
     recorded = recorded_tools(tool for node in tool_nodes for tool in node.tools_by_name.values())
+    recorded |= {record.tool for record in records.values()}
+    own_tasks = [task.id for task in graph.get_state(config).tasks]
     writes: list[tuple[str, Any]] = []
-    for channel, messages in kept.items():
-        if (answer := _last_answer(messages)) is None:
+    for channel, before in kept.items():
+        messages, tasks = inner.get(channel, (before, own_tasks))
+        if channel not in inner and _last_answer(messages) is None:
             continue
-        finished = {_answered_id(message): message for message in live[channel][len(messages) :]}
-        results = [
+        finished = {_answered_id(message): message for message in live[channel][len(before) :]}
+        added = messages[len(before) :] + [
             finished.get(call["id"])
-            or _result(call, _record(answer, call, records, mask), saver, call["name"] in recorded)
+            or _result(call, _record(answer, call, tasks, records, mask), saver, call["name"] in recorded)
             for call in open_calls(messages)
-            if call["id"] not in given
+            if call["id"] not in given and (answer := _last_answer(messages)) is not None
         ]
-        if results:
-            writes.append((channel, messages + results if isinstance(graph.channels[channel], LastValue) else results))
+        if added:
+            writes.append((channel, before + added if isinstance(graph.channels[channel], LastValue) else added))
     _add_writes(saver, saved, writes)
+
+
+def _in_subgraphs(
+    graph: Pregel[Any], state: StateSnapshot, kept: Mapping[str, Any]
+) -> Iterator[tuple[str, tuple[list[Any], list[str]]]]:
+    """A graph that is a node gives its messages to the outer one only at its end.
+
+    Yields each channel that an unfinished one has added calls to, with its messages and the ids of the next tasks.
+    """
+    for task in state.tasks:
+        node = graph.nodes.get(task.name)
+        if node is None or not isinstance(node.bound, Pregel) or not isinstance(task.state, StateSnapshot):
+            continue
+        shared = {name: each for name, each in kept.items() if name in node.bound.output_channels}
+        for channel, before in shared.items():
+            messages = task.state.values.get(channel)
+            if not isinstance(before, list) or not isinstance(messages, list) or messages[: len(before)] != before:
+                continue
+            if any(isinstance(each, AIMessage) and each.tool_calls for each in messages[len(before) :]):
+                yield channel, (messages, [each.id for each in task.state.tasks])
+        yield from _in_subgraphs(node.bound, task.state, shared)
 
 
 def remove_refused_input(graph: Pregel[Any], saver: HoldfastSaver, config: RunnableConfig, checkpoint: str) -> None:
@@ -154,14 +176,29 @@ def _answered_id(message: Any) -> Any:
 
 
 def _record(
-    answer: AIMessage, call: ToolCall, records: Mapping[str, Record], mask: Callable[[str], str]
+    answer: AIMessage, call: ToolCall, tasks: list[str], records: Mapping[str, Record], mask: Callable[[str], str]
 ) -> Record | None:
+    """`tasks` has the ids of the nodes that follow the answer."""
     if (record := records.get(answered_key(answer, call, 0, mask))) is not None:
         return record
-    # A node may have passed on only the arguments. Its step may then as well belong to an earlier, equal call.
+    # A node of the user's own may have passed on only the arguments.
+    twins = [each for each in answer.tool_calls if each["name"] == call["name"]]
+    for task in tasks:
+        own = {key: record for key, record in records.items() if key.startswith(code_prefix(task, call["name"]))}
+        keys = [_key_in_node(task, twin, twins, mask) for twin in twins]
+        if own and own.keys() <= set(keys):
+            return own.get(keys[twins.index(call)])
+        if len(own) == len(twins) == 1:  # The node has added an argument.
+            return next(iter(own.values()))
+    # Any other step may as well belong to an earlier, equal call.
     others = (record for key, record in records.items() if not key.startswith(ANSWERED))
     is_begun = any(record.tool == call["name"] and record.idempotency_key for record in others)
     return Record(call["name"], is_uncertain=True) if is_begun else None
+
+
+def _key_in_node(task: str, call: ToolCall, twins: list[ToolCall], mask: Callable[[str], str]) -> str:
+    count: int = sum(each["args"] == call["args"] for each in twins[: twins.index(call) + 1])
+    return code_key(task, call["name"], call["args"], count, mask)
 
 
 def _result(call: ToolCall, record: Record | None, saver: HoldfastSaver, is_recorded: bool) -> ToolMessage:
@@ -173,7 +210,7 @@ def _result(call: ToolCall, record: Record | None, saver: HoldfastSaver, is_reco
     if record is None or record.outcome is None:
         # A tool that has interrupted may have acted before.
         is_unknown = not is_recorded if record is None else record.is_uncertain or record.idempotency_key is not None
-        return message(_UNKNOWN, "success") if is_unknown else message(NOT_MADE, "error")
+        return message(UNKNOWN, "success") if is_unknown else message(NOT_MADE, "error")
     outcome = record.outcome
     value = saver.decode(outcome.value["value"]) if outcome.kind == "returned" else outcome.value
     status = "error" if outcome.kind == "failed" else getattr(value, "status", "success")

@@ -7,8 +7,8 @@ them would pay again.
 # The calls that a run leaves open:
 #
 # - A run that is cancelled, stops or fails during its tool calls leaves these calls without results. If one of them
-#   had begun, the session's next run adds them to the session. Each gets a result that says whether the call
-#   succeeded, had no effect, or has an unknown outcome.
+#   had begun or was denied, the session's next run adds them to the session. Each gets a result that says whether
+#   the call succeeded, had no effect, or has an unknown outcome.
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from typing import Any
 
 import holdfast_agents as hf
 
+from .._adapters.call_states import endings
 from .._adapters.conversation import own_map, own_thread
 from .._adapters.journal_steps import JournalStep, journal_steps
 from .._adapters.tool_steps import digest
@@ -42,7 +43,7 @@ async def remember_run(run: hf.Run, session_id: str) -> None:
 async def open_calls_of_earlier_run(run: hf.Run, session_id: str, is_shown: bool = False) -> list[Any]:
     """The last answer of the session's previous run, with a result for each call.
 
-    It is empty if no call has begun, unless a page `is_shown` these calls.
+    It is empty if no call has begun or was denied, unless a page `is_shown` these calls.
     """
     client = run.client.aio
     (earlier,) = await session_map(run, session_id).read(["run"])
@@ -69,20 +70,19 @@ def _answer(step: JournalStep) -> dict[str, Any]:
 def _with_results(answer: dict[str, Any], later: list[JournalStep], is_shown: bool) -> list[Any]:
     if any(step.name == "session.add_items" and _has_succeeded(step) and _is_of(answer, step) for step in later):
         return []
-    begun = [step for step in later if step.has_begun and step.name != "model" and not step.name.startswith("session.")]
+    others = [step for step in later if step.name != "model" and not step.name.startswith("session.")]
+    has_news: bool = any(step.has_begun or step.is_denied for step in others)
     calls = [item for item in answer["output"] if item["type"] == "function_call"]
     stems = [
         digest([answer["scope"], qualified(call["name"], call.get("namespace")), call["call_id"], arguments])
         for call in calls
         for arguments in [parsed_arguments(call["arguments"])]
     ]
-    by_stem = {step.key.partition("#")[0]: step for step in later}
-    inner = [step for step in begun if step.key.partition("#")[0] not in stems]
     results = [
-        {"type": "function_call_output", "call_id": call["call_id"], "output": _result(by_stem.get(stem), inner)}
-        for call, stem in zip(calls, stems, strict=True)
+        {"type": "function_call_output", "call_id": call["call_id"], "output": text}
+        for call, (text, _) in zip(calls, endings(stems, others, {}), strict=True)
     ]
-    return answer["output"] + results if (begun or is_shown) and calls else []
+    return answer["output"] + results if (has_news or is_shown) and calls else []
 
 
 def _is_of(answer: dict[str, Any], step: JournalStep) -> bool:
@@ -91,15 +91,3 @@ def _is_of(answer: dict[str, Any], step: JournalStep) -> bool:
 
 def _has_succeeded(step: JournalStep) -> bool:
     return step.end is not None and "failed" not in step.end
-
-
-def _result(step: JournalStep | None, inner: list[JournalStep]) -> str:
-    """A tool's own result is left out, because its guardrails have not seen it."""
-    if step is None and inner:  # A tool that delegates is no step.
-        made = "; ".join(f"{each.name}: {_result(each, [])}" for each in inner)
-        return f"The run ended while other agents worked on its calls. They had begun these calls. {made}"
-    if step is not None and _has_succeeded(step):
-        return "The call was made and succeeded. Then the run ended, before its result was read."
-    if step is not None and step.has_begun and (step.end is None or step.end.get("mayHaveTakenEffect")):
-        return "The run ended during this call. The outcome is unknown, so do not make this call again."
-    return "The call had no effect, and the run has ended."

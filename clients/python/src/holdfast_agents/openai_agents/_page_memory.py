@@ -14,7 +14,8 @@ from agents import RunContextWrapper, Session, SessionSettings
 
 import holdfast_agents as hf
 
-from .._adapters.pages import CallState, Start
+from .._adapters.call_states import CallState
+from .._adapters.pages import Start
 from .._adapters.tool_steps import digest
 from ._open_calls import _NAMESPACE, open_calls_of_earlier_run, remember_run, session_map
 from ._session import ALL, call_session

@@ -242,7 +242,8 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
 
 async def _save_turn(context: RunContext[Any]) -> None:
     if (turn := scope().turn) is not None:
-        await turn.save([message for message in context.messages if message.run_id == context.run_id])
+        own = [message for message in context.messages if message.run_id == context.run_id]
+        await turn.save(own, answer=(scope().name, scope().answer))
 
 
 class _Delegation:

@@ -10,7 +10,9 @@ from __future__ import annotations
 import asyncio
 import json
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
+from itertools import dropwhile
 from typing import Any
 
 from pydantic_ai import (
@@ -20,23 +22,33 @@ from pydantic_ai import (
     ModelResponse,
     RetryPromptPart,
     SystemPromptPart,
+    ToolCallPart,
     ToolReturnPart,
     UserPromptPart,
 )
 
 import holdfast_agents as hf
 
+from .._adapters.call_states import UNKNOWN, CallState, endings
 from .._adapters.conversation import own_map, own_thread
 from .._adapters.failures import PROBE_TEXT, REFUSED_RESULT
+from .._adapters.journal_steps import journal_steps
 from .._adapters.masks import masked
 from .._adapters.tool_steps import digest, own_step
+from .._execution import recording
 
 HISTORY: str = "message_history"
 """The option of `agent.run`."""
 NAMESPACE: str = "pydantic-ai"
 _TURNS: str = "turn/"
 _GIVEN: str = "given/"
-_UNKNOWN: str = "The run ended before it read a result. The outcome is unknown, so ask before you make this call again."
+CALL_STATES: dict[str, CallState] = {
+    "approval_required": "not made",
+    "call_deferred": "deferred",
+    "model_retry": "failed",
+    "tool_failed": "failed",
+    "validation_error": "failed",
+}
 
 
 def dumped(messages: Sequence[ModelMessage]) -> list[Any]:
@@ -63,13 +75,21 @@ class ThreadTurn:
         (text,) = await _map(run.client, thread).read([key])
         return cls(run, thread, key, 0 if text is None else len(json.loads(text)["messages"]))
 
-    async def save(self, messages: Sequence[ModelMessage], is_complete: bool = False) -> None:
-        """The next run must learn of this one's calls also if it is cancelled, or the model would make them again."""
+    async def save(
+        self, messages: Sequence[ModelMessage], is_complete: bool = False, answer: tuple[str, str] | None = None
+    ) -> None:
+        """The next run must learn of this one's calls also if it is cancelled, or the model would make them again.
+
+        `answer` has the name of the conversation and the key of its latest request, by which that run finds the calls.
+        """
         thread, key = self.address
         async with self._writing:
             # A fork has no thread. A replay must not take back what a later step has saved.
             if self._run.thread == thread and (is_complete or len(messages) > self._count):
-                text: str = masked(self._run, json.dumps({"messages": dumped(messages), "complete": is_complete}))
+                turn: dict[str, Any] = {"messages": dumped(messages), "complete": is_complete}
+                if answer is not None:
+                    turn["answer"] = [self._run.id, *answer]
+                text: str = masked(self._run, json.dumps(turn))
                 await _map(self._run.client, thread).write(put={key: text}, token=self._run.token)
                 self._count = len(messages)
 
@@ -116,11 +136,29 @@ async def _messages(client: hf.Client, thread: str, before: str, is_closed: bool
         if turn.get("refused") and isinstance(own[-1], ModelRequest):
             own[-1:] = _without_input(own[-1])
         elif is_open and isinstance(own[-1], ModelResponse) and (calls := own[-1].tool_calls):
-            own.append(ModelRequest([ToolReturnPart(one.tool_name, _UNKNOWN, one.tool_call_id) for one in calls]))
+            own.append(await _results(client, calls, turn.get("answer")))
         messages[:0] = own
         after = turn.get("after")
         is_closed = after is not None
     return messages
+
+
+async def _results(client: hf.Client, calls: list[ToolCallPart], answer: list[str] | None) -> ModelRequest:
+    """Ends the calls of a run's last answer. Without that run's journal, nothing is known of them."""
+    told: list[tuple[str, bool]] = [(UNKNOWN, False)] * len(calls)
+    if answer is not None:
+        run, scope, key = answer
+        with suppress(hf.NotFound), recording.setting(recording.current, None):
+            steps = journal_steps(await client.aio.journal(run))
+            if later := list(dropwhile(lambda step: step.key != key, steps)):
+                stems = [digest([scope, call.tool_call_id, call.tool_name, call.args_as_dict()]) for call in calls]
+                told = endings(stems, later, CALL_STATES)
+    return ModelRequest(
+        [
+            ToolReturnPart(call.tool_name, text, call.tool_call_id, outcome="failed" if is_error else "success")
+            for call, (text, is_error) in zip(calls, told, strict=True)
+        ]
+    )
 
 
 def probe_messages(refused: list[ModelMessage]) -> list[ModelMessage]:

@@ -9,20 +9,15 @@ from pydantic_ai import ModelMessage, ModelRequest, ModelResponse, TextPart, Too
 
 import holdfast_agents as hf
 
-from .._adapters.pages import UNKNOWN, CallState, Start
-from ._history import NAMESPACE, branch, last_turn, turns_up_to
+from .._adapters.call_states import UNKNOWN, CallState
+from .._adapters.pages import Start
+from ._history import CALL_STATES, NAMESPACE, branch, last_turn, turns_up_to
 from ._pages import open_calls
 
 
 class ThreadMemory:
     namespace: str = NAMESPACE
-    call_states: Mapping[str, CallState] = {
-        "approval_required": "not made",
-        "call_deferred": "deferred",
-        "model_retry": "failed",
-        "tool_failed": "failed",
-        "validation_error": "failed",
-    }
+    call_states: Mapping[str, CallState] = CALL_STATES
 
     def __init__(self, client: hf.Client, thread: str) -> None:
         self.client: hf.Client = client

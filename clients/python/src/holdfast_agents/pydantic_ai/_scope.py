@@ -12,7 +12,7 @@ import holdfast_agents as hf
 
 from .._adapters.conversation import Streaming
 from .._adapters.kept_state import KeptState
-from .._adapters.tool_steps import recording_run
+from .._adapters.tool_steps import last_numbered, recording_run
 from .._rules import CallRules
 from ._history import ThreadTurn
 
@@ -52,6 +52,11 @@ class Scope:
     run: hf.Run | None = None
     callers_deps: Any = None
     """Those of the outermost agent."""
+
+    @property
+    def answer(self) -> str:
+        """The key of the latest request to the model."""
+        return "" if self.run is None else last_numbered(self.run, self.model_stem)
 
     def kept_state(self, context: RunContext[Any]) -> KeptState:
         return KeptState("deps", context.deps, context.deps is self.callers_deps)

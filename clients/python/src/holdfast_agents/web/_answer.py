@@ -13,8 +13,9 @@ from typing import Any, Literal
 import holdfast_agents as hf
 
 from .. import streams
+from .._adapters.call_states import NOT_MADE, UNKNOWN, is_error
 from .._adapters.journal_steps import JournalStep, journal_steps
-from .._adapters.pages import NOT_MADE, UNKNOWN, Closing, Effect, Pending, derived_id
+from .._adapters.pages import Closing, Effect, Pending, derived_id
 from .._adapters.tool_steps import as_text
 from .._adapters.turn_taking import notice
 from ._chat import Ending, Entry
@@ -185,8 +186,7 @@ class Answer:
         for id, report in reports.items():
             # The result of a deferred call comes from the page.
             if report.state != "deferred" or id not in endings:
-                # A model that read an unknown outcome as an error would make the call again.
-                endings[id] = (report.result, report.state not in ("done", "unknown"))
+                endings[id] = (report.result, is_error(report.state))
         return endings
 
     def _add_journal(self, records: Records, run: str, journal: list[dict[str, Any]]) -> None:

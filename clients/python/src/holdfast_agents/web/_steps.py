@@ -6,19 +6,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from .._adapters.call_states import TEXTS, CallState, state_of
 from .._adapters.journal_steps import JournalStep
-from .._adapters.pages import DENIED, FAILED, NOT_MADE, UNKNOWN, CallState, Effect, call_digest
+from .._adapters.pages import Effect, call_digest
 from .._adapters.tool_steps import Outcome, _outcome, as_text, beginning
-
-_TEXTS: dict[CallState, str] = {
-    "not made": NOT_MADE,
-    "denied": DENIED,
-    "failed": FAILED,
-    "unknown": UNKNOWN,
-    "asking": "The call has stopped at a question, which nobody has answered.",
-    "deferred": "The call was passed on to the page, which has given no result.",
-    "done": "The call was made and succeeded.",
-}
 
 
 @dataclass(frozen=True)
@@ -33,8 +24,8 @@ class StepReport:
     @classmethod
     def of(cls, step: JournalStep, facts: Mapping[str, Any], states: Mapping[str, CallState]) -> StepReport:
         """`facts` are those of `Items.step`. If the stream has lost them, the step counts as an effect of code."""
-        state: CallState = _state(step, states)
-        result: str = _TEXTS[state]
+        state: CallState = state_of(step, states)
+        result: str = TEXTS[state]
         if state == "done" and not facts.get("is_guarded", True) and step.end and "omitted" not in step.end:
             result = _readable(step.end["result"])
         return cls(step, state, facts.get("id"), facts.get("is_pure", False), result)
@@ -42,7 +33,7 @@ class StepReport:
     @property
     def summary(self) -> str:
         """The text for the page, which may not be meant to see the result."""
-        return _TEXTS[self.state]
+        return TEXTS[self.state]
 
 
 def effects_of(reports: list[StepReport]) -> list[Effect]:
@@ -60,18 +51,6 @@ def effects_of(reports: list[StepReport]) -> list[Effect]:
         arguments: str = beginning(as_text(report.step.arguments))
         effects.append(Effect(name, arguments, report.result, digest, report.state == "done", report.call is not None))
     return effects
-
-
-def _state(step: JournalStep, states: Mapping[str, CallState]) -> CallState:
-    if step.end is None:
-        return "unknown" if step.has_begun else "not made"
-    if "result" not in step.end:
-        if step.end.get("mayHaveTakenEffect", True):
-            return "unknown"
-        return "denied" if step.is_denied else "failed" if step.has_begun else "not made"
-    outcome: Outcome = _outcome(step.end["result"])
-    is_tagged: bool = outcome.kind == "returned" and isinstance(outcome.value, dict)
-    return states.get(str(outcome.value.get("kind")), "done") if is_tagged else "done"
 
 
 def _readable(result: Any) -> str:

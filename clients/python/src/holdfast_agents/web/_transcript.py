@@ -7,7 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from .._adapters.pages import DENIED, ITEM, Pending
+from .._adapters.call_states import DENIED
+from .._adapters.pages import ITEM, Pending
 from ..questions import Question
 from ..streams import CustomEvent, GapEvent, QuestionEvent, ResetEvent, StreamEvent, TextEvent, VoidEvent
 

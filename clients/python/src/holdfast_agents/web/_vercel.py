@@ -6,7 +6,8 @@ import json
 from collections.abc import Iterator
 from typing import Any, ClassVar, Literal
 
-from .._adapters.pages import NOT_MADE, Pending, Turn
+from .._adapters.call_states import NOT_MADE
+from .._adapters.pages import Pending, Turn
 from .._adapters.tool_steps import as_text
 from ._page import Declined, Page, Refusal, Sent, file_part, text_of, trail_of, value_of
 from ._transcript import Call, Changes, Event, Item, Result, State, Text
