@@ -11,14 +11,16 @@ from langchain.agents.middleware import wrap_tool_call
 from langchain_core.messages import ToolMessage
 from langchain_core.tools import tool as langchain_tool
 from langchain_openai import ChatOpenAI
-from pydantic_ai.capabilities import Hooks, PrepareTools
+from pydantic_ai.capabilities import AbstractCapability, HandleDeferredToolCalls, Hooks, PrepareTools
 from pydantic_ai.models.openai import OpenAIChatModel
+from support import eventually, until_waiting, worker
 
 import holdfast_agents as hf
 from holdfast_agents import pydantic_ai as durable_pydantic_ai
 from holdfast_agents._adapters import callbacks
 from holdfast_agents.langgraph import durable
 from holdfast_agents.openai_agents import DurableRunner
+from holdfast_agents.pydantic_ai import _hook_answers
 from holdfast_agents.testing import crash_at
 
 RULES = {"close": {"approve": True}}
@@ -119,6 +121,33 @@ def hook(shop):
     return pydantic(shop, capabilities=[Hooks(before_tool_execute=check)])
 
 
+def objecting(hook, keyword=None):
+    """Builds an agent whose hook objects to the refund before it passes anything on. `keyword` is that of `Hooks`."""
+
+    def build(shop):
+        async def check(context, request_context=None, *, handler=None, **given):
+            subject = given.get(_hook_answers.RECORDED[hook], request_context)
+            response = given.get("response") or getattr(given.get("node"), "model_response", None)
+            calls = [given["call"]] if "call" in given else response.tool_calls if response else []
+            is_refund = any(call.tool_name == "refund" for call in calls)
+            if (is_refund or request_context and not response and context.run_step == 1) and shop.flipped():
+                raise pydantic_ai.ModelRetry("No.")
+            return await handler(subject) if handler else subject
+
+        own = type("Guard", (AbstractCapability,), {hook: staticmethod(check)})
+        return pydantic(shop, capabilities=[Hooks(**{keyword: check}) if keyword else own()])
+
+    return build
+
+
+def approval_handler(shop):
+    def approve(_, asked):
+        approvals = {call.tool_call_id: not shop.flipped() for call in asked.approvals}
+        return pydantic_ai.DeferredToolResults(approvals=approvals)
+
+    return pydantic(shop, {"requires_approval": True}, capabilities=[HandleDeferredToolCalls(handler=approve)])
+
+
 def middleware(shop):
     @wrap_tool_call
     def check(request, handler):
@@ -144,6 +173,11 @@ GUARDS = {
     "middleware": middleware,
     "before_tool_execute": hook,
     "wrap_tool_execute": wrapper,
+    "before_tool_validate": objecting("before_tool_validate"),
+    "wrap_tool_validate": objecting("wrap_tool_validate", "tool_validate"),
+    "after_tool_validate": objecting("after_tool_validate"),
+    "after_model_request": objecting("after_model_request"),
+    "approval handler": approval_handler,
     "prepare": lambda shop: pydantic(shop, {"prepare": lambda _, own: None if shop.flipped() else own}),
     "prepare_tools": lambda shop: pydantic(shop, capabilities=[PrepareTools(lambda _, every: offered(shop, every))]),
     "filtered": lambda shop: pydantic(shop, wrap=lambda tools: tools.filtered(lambda *_: not shop.flipped())),
@@ -152,6 +186,10 @@ GUARDS = {
 CALLBACKS = GUARDS | {
     "input guardrail": input_guardrail,
     "handoff": handoff,
+    "before_model_request": objecting("before_model_request"),
+    "wrap_model_request": objecting("wrap_model_request", "model_request"),
+    "before_node_run": objecting("before_node_run"),
+    "wrap_node_run": objecting("wrap_node_run", "node_run"),
     "needs_approval": lambda shop: openai(shop, {"needs_approval": shop.flipped}),
     "tool_use_behavior": lambda shop: openai(
         shop,
@@ -277,3 +315,21 @@ def test_a_deployment_may_add_and_remove_a_guardrail(shop, name, is_added):
     until_approved(before, name)
     shop.is_flipped = True
     assert (after(name), shop.log) == ("Done.", ["refund", "close"])
+
+
+def test_a_fork_knows_that_a_guardrail_has_let_its_copied_call_pass(client, shop, name):
+    allow = agents.ToolInputGuardrail(lambda _: Verdict.allow())
+    tools = [agents.function_tool(shop.refund, tool_input_guardrails=[allow]), agents.function_tool(shop.close)]
+
+    async def ticket(run):
+        await DurableRunner().run(agents.Agent("support", model="scripted", tools=tools), "Go.")
+        await run.receive("end")
+
+    workflow = hf.Workflow(ticket, name=name)
+    with worker(workflow):
+        until_waiting(original := workflow.start())
+        until_waiting(fork := client.fork(original, at=2))
+    with worker(workflow):
+        fork.send("end")
+        eventually(lambda: fork.status() == "completed" or fork.info().actions)
+    assert (fork.status(), shop.log) == ("completed", ["refund", "close", "close"])

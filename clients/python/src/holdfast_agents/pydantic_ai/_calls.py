@@ -56,9 +56,10 @@ async def call_as_step(
         name, identity = asked.tool_name, asked.args_as_dict()
     key = numbered(run, digest([scope().name, context.tool_call_id, name, identity]))
     is_hidden = not scope().hidden_tools.isdisjoint((context.run_step, each) for each in (name, declared))
+    objection = scope().objections.get((context.run_step, context.tool_call_id or ""))
 
     async def call(edited: Any) -> Result:
-        refuse_new_call(f"the tool {name} is no longer offered" if is_hidden else None)
+        refuse_new_call(f"the tool {name} is no longer offered" if is_hidden else objection)
         used = _as_recorded(run, arguments, hf.call().arguments) if edited is None else _validated(tool, edited)
         result = await execute(used)
         if rules.effect == "pure":

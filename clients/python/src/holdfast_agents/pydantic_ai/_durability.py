@@ -47,6 +47,7 @@ from .._execution.recording import setting
 from .._rules import NO_RULES, CallRules
 from . import _callbacks as _callbacks
 from . import _filters as _filters
+from . import _hook_answers as _hook_answers
 from ._backend import StepBackend, response_of
 from ._hooks import Supplier, supplier
 from ._outputs import function_names, output_as_step, output_function

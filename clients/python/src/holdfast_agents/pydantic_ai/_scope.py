@@ -46,6 +46,8 @@ class Scope:
     """That of the key of the latest request to the model."""
     hidden_tools: set[tuple[int, str]] = field(default_factory=set)
     """The tools that a filter had offered in an earlier execution and hides now, each with the number of the turn."""
+    objections: dict[tuple[int, str], str] = field(default_factory=dict)
+    """Why a hook objects now to a call that it had let pass, by the number of the turn and the id of the call."""
     streaming: Streaming = "off"
     turn: ThreadTurn | None = None
     """Is set if the thread remembers this agent's messages."""
