@@ -5,8 +5,9 @@ import asyncio
 import agents
 import pydantic_ai
 import pytest
+from pydantic_ai.capabilities import Hooks
 from pydantic_ai.models.openai import OpenAIChatModel
-from support import PATIENCE, eventually, worker
+from support import PATIENCE, eventually, until_waiting, worker
 
 import holdfast_agents as hf
 from holdfast_agents.openai_agents import DurableRunner
@@ -130,3 +131,22 @@ def test_an_agent_does_not_go_on_from_an_effect_that_an_operator_has_undone(clie
         client.effects.undo(client.effects.plan_undo(tool=clerk.book.name)).result(PATIENCE)
     with pytest.raises(hf.WrongState, match="is undone: start a new run"):
         client.resume(handle.id)
+
+
+def test_a_call_keeps_its_undo_when_a_hook_objects_to_it_in_a_replay(scripted, name):
+    async def once(_, *, call, tool_def, args):
+        if f"booked {args['seat']}" in clerk.log:
+            raise pydantic_ai.ModelRetry("already booked")
+        return args
+
+    async def ask(run):
+        await clerk.agent.run("Book.", capabilities=[Hooks(before_tool_execute=once)])
+        await run.receive("hotel")
+
+    clerk = Clerk(scripted, name)
+    with worker(workflow := clerk.trip(name, ask)):
+        until_waiting(handle := workflow.start())
+    handle.cancel()
+    with worker(workflow):
+        assert handle.wait(PATIENCE).unfinished == []
+    assert clerk.log == ["paid", "booked 1", "booked 2", "unbooked 2", "unbooked 1", "refunded"]

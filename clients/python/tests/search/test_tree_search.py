@@ -40,7 +40,7 @@ from holdfast_agents.steps import Step
 from holdfast_agents.testing import ScriptedModel
 
 # These trees have found faults, and come before the others.
-FINDERS = [187]
+FINDERS = [187, 1554]
 COUNT = int(os.environ.get("HOLDFAST_SEEDS", "100"))
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
 HERE = Path(__file__).parent

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 from pydantic_ai import ModelResponse, RunContext, ToolCallPart, ToolDefinition, ToolsetTool
@@ -54,6 +55,8 @@ async def call_stand_in(run: hf.Run, context: RunContext[Any], call: ToolCallPar
     async def refuse(arguments: dict[str, Any]) -> Result:
         raise hf.Refused(reason)
 
+    # A workflow may still have to undo the recorded call of a tool that it has.
+    rules = replace(NO_RULES, _tool=scope().steps.get(call.tool_name, NO_RULES)._tool)
     with setting(asked_call, call):
-        result = await call_as_step(run, call.tool_name, call.args_as_dict(), context, None, NO_RULES, refuse)
+        result = await call_as_step(run, call.tool_name, call.args_as_dict(), context, None, rules, refuse)
     return unwrap_tool_call_result(JSON_CODEC.load(_RESULT, result))
