@@ -24,6 +24,10 @@ package enum JobKey: String, Sendable, CaseIterable {
     /// The sets of the jobs that wait for a job, and of those for which it waits.
     case dependents = ":job:*:dependents"
     case dependencies = ":job::*:dependencies"
+    /// See `Lua.readers`.
+    case readers = ":hf:readers:*"
+    case passed = ":hf:passed:*"
+    case awaited = ":hf:awaited"
     /// A stream of ``ResultField``.
     case results = ":results:*"
     /// The executions of a job. The score is the second after which RQ's maintenance gives the execution up.
@@ -49,6 +53,8 @@ package enum JobKey: String, Sendable, CaseIterable {
     /// How many ended jobs a queue keeps, by their status; and for a status and a queue, these jobs.
     case retained = ":hf:keep:*"
     case ended = ":hf:ended:*:*"
+    /// The canceled jobs of a queue, by the second after which their records are gone.
+    case expiring = ":hf:expiring:*"
 
     /// The sets of the keys of all workers, and of those of a queue.
     case workers = ":workers"
@@ -83,6 +89,7 @@ package enum JobKey: String, Sendable, CaseIterable {
     case allowed = ":rl:*:allowed"
     case rateLimited = ":rl:*:rate_limited"
     case bucket = ":hf:due:*"
+    case starts = ":hf:starts:*"
     /// It exists for a while after a round of `JobScripts.refill` has begun.
     case refill = ":hf:refill"
 

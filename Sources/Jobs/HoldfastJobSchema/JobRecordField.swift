@@ -42,6 +42,8 @@ package enum JobRecordField: String, CaseIterable {
     /// The dependency that was last found unmet, and the cursor of the search for one; see `Lua.wake`.
     case blocker = "hf_blocker"
     case scan = "hf_scan"
+    /// The dependency whose end without a success has canceled the job.
+    case lostDependency = "hf_lost_dependency"
 
     case limit = "rate_limit_key"
     case concurrency = "rate_limit_concurrency"

@@ -74,7 +74,7 @@ extension Queue {
             let first: String? = job.status == .started ? nil : try await obstacle(in: job.queue)
             return "it depends on \(other)\(first.map { ", and \($0)" } ?? besides)"
         }
-        return gone.map { "it depends on \($0), which no longer exists. If it stays so, enqueue it again" } ?? unserved
+        return gone.map { "it depends on \($0), which no longer exists" } ?? unserved
     }
 
     /// Why no job of a queue begins.

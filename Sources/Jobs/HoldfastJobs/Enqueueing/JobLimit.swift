@@ -7,8 +7,8 @@ import HoldfastRuntime
 /// there is room, the oldest job enters its queue. From then on it holds a place, while it waits in the queue and while
 /// it runs. It gives the place back when it ends, or when a retry has to wait; then it needs a new place later.
 ///
-/// Python's producers and workers respect the concurrency, but do not know the rate. The jobs that they admit do not
-/// count for it. All jobs with a key share one limit: the job that was enqueued last sets it.
+/// The rate counts each start, also that of a retry. Python's producers and workers respect the concurrency, but do not
+/// know the rate. All jobs with a key share one limit: the job that was enqueued last sets it.
 public struct JobLimit: Sendable, Hashable {
     /// 1 to 256 bytes. All queues with the same prefix share the keys.
     public var key: String

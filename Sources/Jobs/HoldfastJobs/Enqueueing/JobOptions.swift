@@ -41,10 +41,12 @@ public struct JobOptions: Sendable {
     package var lackedGuards: [ToolGuard] = []
     /// Where a worker with lock nodes marks each execution, so that it repeats none that the store has forgotten.
     package var marks: WorkMarks?
-    /// The jobs that must have finished before this one starts, at most ``NewJob/maximumDependencies``. A job that does
-    /// not exist (any more) counts as finished, as in RQ. If one of them fails, this job waits until that one is run
-    /// again and finishes.
+    /// The jobs that must have succeeded before this one starts, at most ``NewJob/maximumDependencies``. Each must
+    /// exist. If one of them fails, this job waits until that one is run again and finishes, and is canceled when the
+    /// failed record is gone.
     public var dependencies: [JobID] = []
+    /// The dependencies that count as finished if the job's partition has no record of them.
+    package var looseDependencies: Set<JobID> = []
     /// Whether the dependencies may also have failed for good.
     public var toleratesFailedDependencies = false
     /// What to do if an execution fails; nil means no retry.

@@ -22,6 +22,8 @@ extension NewJob {
         if !options.dependencies.isEmpty {
             placement.after = options.dependencies.map(\.text)
             if options.toleratesFailedDependencies { placement.tolerant = true }
+            let loose = options.looseDependencies.map { ($0.text, true) }
+            if !loose.isEmpty { placement.loose = Dictionary(uniqueKeysWithValues: loose) }
         }
         placement.reservation = options.reservation
         placement.group = options.group?.text
@@ -43,6 +45,7 @@ extension NewJob {
         var adopt: Bool?
         var after: [String]?
         var tolerant: Bool?
+        var loose: [String: Bool]?
         var group: String?
         var limit: String?
         var reservation: String?

@@ -62,7 +62,10 @@ extension QueuePartition {
             let parts = (reply.array ?? []).compactMap(\.text)
             let found = parts.dropFirst().map { JobID(unchecked: $0) }
             if parts.first == JobReply.lost.rawValue { throw Self.spoiled }
-            if parts.first == JobReply.live.rawValue || parts.first == JobReply.other.rawValue {
+            if parts.first == JobReply.missing.rawValue {
+                // The dependency may be in a piece that was refused.
+                if live.isEmpty { throw Queue.unknownDependency(found[0]) }
+            } else if parts.first == JobReply.live.rawValue || parts.first == JobReply.other.rawValue {
                 live += found
             } else {
                 for (id, other) in zip(ids, found) where id != other { renamed[id] = other }

@@ -10,8 +10,9 @@ extension Queue {
     ///     let id = try await queue.enqueue(Resize(path: "cat.png"), .delay(.seconds(5)), .retry(.exponential(5)))
     /// - Returns: the job's id, or that of the live job with ``JobOptions/UniqueKey/WhenLive/adopt``.
     /// - Throws: ``JobsError`` with `alreadyLive` if a job with this id or unique key is live; nothing is written then.
-    ///   Also `invalid`, `unreadable`, `tooLarge` or `redis`. If the error says `outcomeUnknown`, you can safely
-    ///   enqueue the job again with the same id: that either succeeds or finds the first one live.
+    ///   With `noSuchJob` for an unknown dependency. Also `invalid`, `unreadable`, `tooLarge` or `redis`. If the error
+    ///   says `outcomeUnknown`, you can safely enqueue the job again with the same id: that either succeeds or finds
+    ///   the first one live.
     @discardableResult
     public func enqueue(_ job: some JobCall, _ options: JobOption...) async throws(JobsError) -> JobID {
         try await enqueue([NewJob(job, options: options)])[0]
@@ -72,6 +73,13 @@ extension Queue {
         return true
     }
 
+    static func unknownDependency(_ id: JobID) -> JobsError {
+        JobsError(
+            .noSuchJob,
+            "there is no job \(id) to wait for, so nothing was enqueued: check the id. If its result has expired, "
+                + "enqueue both jobs together, or keep the result longer")
+    }
+
     static func alreadyLive(_ ids: [JobID]) -> JobsError {
         let names = ids.prefix(5).map(\.text).joined(separator: ", ")
         let verb = ids.count > 5 ? " and \(ids.count - 5) more are" : ids.count > 1 ? " are" : " is"
@@ -110,6 +118,7 @@ extension QueuePartition {
         let parts = (reply.array ?? []).compactMap(\.text)
         if let function, parts.first == JobReply.guarded.rawValue { throw .guarded(function) }
         let answered = parts.dropFirst().map { JobID(unchecked: $0) }
+        if parts.first == JobReply.missing.rawValue { throw Queue.unknownDependency(answered[0]) }
         if parts.first == JobReply.other.rawValue {
             throw JobsError(
                 .alreadyLive, "another call has had the id \(answered[0]) within the last day: choose another id")

@@ -112,10 +112,12 @@ extension QueuePartition {
     }
 
     private static func obstacle(_ id: JobID, status: String?, _ reply: RedisReply) -> String? {
-        if status == JobStatus.canceled.rawValue { return "the job \(id) was canceled, so it will not run" }
         let parts = (reply.array ?? []).compactMap(\.text)
-        guard parts.count == 2 else { return nil }
+        guard parts.count == 2 else {
+            return status == JobStatus.canceled.rawValue ? "the job \(id) was canceled, so it will not run" : nil
+        }
         return switch parts[1] {
+        case "missing": "the job \(id) will not run, because \(parts[0]) is gone without a success: enqueue both again"
         case "canceled": "the job \(id) will not run, because it waits for \(parts[0]), which was canceled: delete it"
         case "stopped": "the job \(id) waits for \(parts[0]), which was stopped: requeue that job, or delete this one"
         default: "the job \(id) waits for \(parts[0]), which has failed: requeue that job, or delete this one"

@@ -60,7 +60,7 @@ extension JobAdministration {
     }
 
     /// Deletes the jobs that wait in a queue, at most as many as wait at the start. Registries (failed, scheduled, …)
-    /// do not change. Jobs that depend on a deleted one stay deferred, as in RQ.
+    /// do not change. Jobs that depend on a deleted one do not run.
     ///
     /// - Returns: How many jobs were deleted.
     /// - Throws: ``JobsError`` with `redis`. Jobs that were deleted before that stay deleted.

@@ -12,21 +12,24 @@ extension Queue {
 
     /// Enqueues jobs in one partition, which keeps their order and makes the call atomic.
     func place(_ jobs: [NewJob], preferring preferred: RedisClient?) async throws(JobsError) -> [JobID] {
-        var required: RedisClient? = try await requiredPartition(of: jobs)
+        var finished: [JobID: RedisClient] = [:]
+        var required: RedisClient? = try await requiredPartition(of: jobs, finished: &finished)
         let named: [JobID] = jobs.compactMap(\.options.id)
         let hashed: String? = jobs.lazy.compactMap(\.options.group).first?.text ?? named.first?.text
         let fixed: RedisClient? = required ?? preferred ?? hashed.map(client.partition(hashing:))
         let usual: RedisClient = if let fixed { fixed } else { await client.availablePartition() }
         // The id of a tool's job derives from that of its run, which is unique. So the run needs no other shard.
         if named.isEmpty || required == nil && preferred != nil {
-            return try await write(jobs, to: usual, reservation: nil)
+            return try await write(jobs, to: usual, reservation: nil, finished: finished)
         }
         let reservation: IDReservation = IDReservation(.job, ids: named.map(\.text), keys: keys, store: client)
         while true {
             let target: RedisClient = required ?? usual
             let outcome: IDReservation.Outcome<[JobID]> = try await reservation.create(
                 in: target, wrap: JobsError.init, redis: \.redis
-            ) { token throws(JobsError) in try await write(jobs, to: target, reservation: token) }
+            ) { [finished] token throws(JobsError) in
+                try await write(jobs, to: target, reservation: token, finished: finished)
+            }
             switch outcome {
             case .created(let ids): return ids
             case .taken(let records):
@@ -40,10 +43,14 @@ extension Queue {
     }
 
     private func write(
-        _ jobs: [NewJob], to partition: RedisClient, reservation: String?
+        _ jobs: [NewJob], to partition: RedisClient, reservation: String?, finished: [JobID: RedisClient]
     ) async throws(JobsError) -> [JobID] {
         var jobs: [NewJob] = jobs
         for index in jobs.indices where jobs[index].options.id != nil { jobs[index].options.reservation = reservation }
+        for index in jobs.indices {
+            let elsewhere = jobs[index].options.dependencies.filter { (finished[$0] ?? partition) !== partition }
+            jobs[index].options.looseDependencies.formUnion(elsewhere)
+        }
         let ids: [JobID] = jobs.map { job in
             job.options.id ?? JobID(unchecked: client.id(in: partition) { JobID.fresh(client.runtime).text })
         }
@@ -51,7 +58,10 @@ extension Queue {
     }
 
     /// The partition that the jobs' limits, unique keys and dependencies need. Nil if any will do.
-    private func requiredPartition(of jobs: [NewJob]) async throws(JobsError) -> RedisClient? {
+    /// - Parameter finished: Gets the partition of each dependency that has finished.
+    private func requiredPartition(of jobs: [NewJob], finished: inout [JobID: RedisClient]) async throws(JobsError)
+        -> RedisClient?
+    {
         var required: RedisClient? = try await client.partition(owning: jobs.map(\.options))
         let advice: String =
             required == nil
@@ -66,6 +76,9 @@ extension Queue {
             }
         }
         for (partition, found) in zip(client.partitions, statuses) {
+            for (id, status) in zip(awaited, found) where status == .finished {
+                finished[JobID(unchecked: id)] = partition
+            }
             // A job that has finished holds nothing up, wherever it is.
             guard let index = found.firstIndex(where: { $0 != nil && $0 != .finished }) else { continue }
             guard required == nil || required === partition else {

@@ -49,6 +49,10 @@ extension JobScripts {
                     if job.over then clear(job.id) end
                     if extras.unique then hold(extras.unique, job.id) end
                     redis.call('HSET', hash, $field.status, $status.created, $field.createdAt, ISO, unpack(job.fields))
+                    -- A dependency may end before this job is settled.
+                    for _, name in ipairs(extras.after or NOTHING) do
+                      if not isLoose(extras, name) then addReader(renamed[name] or name, job.id) end
+                    end
                     local names = extras.after and rename(hash, extras, renamed)
                     if names then
                       extras.after = names

@@ -6,7 +6,7 @@ extension JobScripts {
     static let cancel = RedisScript(
         name: "cancel", names: Lua.names(with: Cancel.self),
         contract: """
-            Cancels a job that waits.
+            Cancels a job that waits. Its record stays as long as that of a failed job.
 
             - ARGV: prefix; job; 1 to enqueue its dependents as if it had finished, else 0.
             - Returns: `{'canceled', enqueued, waiting, entries}`: how many dependents were enqueued, and how many still
@@ -38,7 +38,7 @@ extension JobScripts {
             renewal.
             """,
         [
-            Lua.prelude, Lua.lenient, Lua.release, Lua.retain, Lua.span, Lua.record, Lua.count, Lua.leave, Lua.evict,
+            Lua.prelude, Lua.lenient, Lua.release, Lua.retain, Lua.span, Lua.record, Lua.count, Lua.running, Lua.evict,
             Lua.follow,
         ] + """
             local job, only, told, reason = $arg.job, $arg.execution, $arg.tellsWorkers == '1', $arg.reason
@@ -88,7 +88,10 @@ extension JobScripts {
             Atomic. A running execution loses its lease: its outcome is refused, and its worker is told to stop the
             handler. Keys of the wrong type are left alone.
             """,
-        [Lua.prelude, Lua.lenient, Lua.release, Lua.push, Lua.wake, Lua.leave, Lua.evict, Lua.settle, Lua.disown] + """
+        [
+            Lua.prelude, Lua.lenient, Lua.release, Lua.push, Lua.wake, Lua.leave, Lua.running, Lua.evict, Lua.settle,
+            Lua.disown,
+        ] + """
             local job, force, free = $arg.job, $arg.evenIfRunning == '1', $arg.freesDependents == '1'
             local hash = $key.job(job)
             if redis.call('EXISTS', hash) == 0 then return { $reply.missing } end
@@ -103,10 +106,12 @@ extension JobScripts {
               evict(job, one, ours)
               tell(job, one, ours)
             end
+            if actual(job) == $status.finished then pass(job) end
             leave(queue, job)
             forsake(job)
             disown(job)
             local enqueued, waiting, entries = settle(job, free)
+            call('ZADD', $key.awaited, 'XX', 0, job)
             call('UNLINK', hash, $key.results(job), hash .. $tail.dependents,
               $key.dependencies(job))
             if #executions == 0 or not limited then call('UNLINK', $key.executions(job)) end

@@ -92,8 +92,8 @@ extension JobScripts {
                 local job = outcomes[number][$#one.job]
                 local hash = $key.job(job)
                 hashes[index] = hash
-                relations[2 * index - 1] = hash .. $tail.dependents
-                relations[2 * index] = $key.dependencies(job)
+                relations[3 * index - 2], relations[3 * index - 1] = hash .. $tail.dependents, $key.dependencies(job)
+                relations[3 * index] = readers .. job
                 members[index] = job .. ':' .. outcomes[number][$#one.execution]
                 executions[index] = $key.execution(members[index])
               end

@@ -24,15 +24,16 @@ extension JobScripts {
                 shared fields (field, value, …); then for each job its id, `data` and `description`.
               - The placement is '' or a JSON object: `front`; `ttl` (seconds in the queue); `at` (Unix seconds) or
                 `delay` (seconds); `unique` (a key) and `adopt` (return the live job of that key instead of refusing);
-                `after` (ids) and `tolerant` (their failure is fine too); `group`; `limit` (a key); `once` (a job with
-                this id that has ended counts as live); `chosen` (the id outlives the record); `reservation` (the token
-                of an `IDReservation`).
+                `after` (ids), `tolerant` (their failure is fine too) and `loose` (those that count as finished without
+                a record); `group`; `limit` (a key); `once` (a job with this id that has ended counts as live); `chosen`
+                (the id outlives the record); `reservation` (the token of an `IDReservation`).
               - The script itself sets the fields `status`, `created_at` and `enqueued_at`, by the server's clock.
               - One more argument may follow the sections: a function that must not be in `RQKeys/guarded`.
             - Returns: `{'ok'}`. Or `{'ok', id, …}` with one id per job, if live jobs were adopted in place of some. Or
               `{'live', id, …}`: the live jobs (created, waiting, running, deferred or scheduled) that prevent it, or
-              `{'other', id, …}` if another call, whose record is gone, had one of these ids. Or `{'guarded'}`. Or an
-              error that names a key of the wrong type, or a reservation that has lapsed. Then no job is written.
+              `{'other', id, …}` if another call, whose record is gone, had one of these ids. Or `{'guarded'}`. Or
+              `{'missing', id}` for a dependency without a record. Or an error that names a key of the wrong type, or a
+              reservation that has lapsed. Then no job is written.
 
             Atomic: no other client sees a record that is not in its queue yet, or takes an id or a unique key between
             the test and the write. Without `once`, the id of a job that has ended (finished, failed, stopped, canceled)
@@ -91,8 +92,9 @@ extension JobScripts {
     /// - Parameter renamed: In Lua, the jobs of earlier pieces that were replaced by live ones.
     static func judgeSections(renamed: String = "{}") -> LuaFragment {
         LuaFragment(
-            needs: "NOTHING P actual field liveHolder misfit queue sections standing incomplete usedKey digestOf",
-            defines: "live jobs renamed",
+            needs:
+                "NOTHING P actual field liveHolder misfit queue sections standing incomplete isLoose usedKey digestOf",
+            defines: "live jobs renamed named",
             names: sectionNames + Stage.names(from: 2),
             """
             local live, jobs, renamed = { $reply.live }, {}, \(renamed)
@@ -119,9 +121,15 @@ extension JobScripts {
               end
             end
             if #live > 1 then return live end
+            local named = {}
             for _, job in ipairs(jobs) do
               local problem = not renamed[job.id] and misfit(job, renamed)
               if problem then return problem end
+              for _, name in ipairs(not renamed[job.id] and job.extras.after or NOTHING) do
+                local isKnown = named[name] or renamed[name] or isLoose(job.extras, name)
+                if not isKnown and redis.call('EXISTS', $key.job(name)) == 0 then return { $reply.missing, name } end
+              end
+              named[job.id] = true
             end
 
             """)

@@ -79,8 +79,8 @@ extension JobScripts {
             atomically, so any number of workers may run this script at the same time. If a queue's key has the wrong
             type, its executions stay registered until it can take jobs again.
 
-            Also removes finished and failed jobs from their registries when their time is over (`maximumExpired` at
-            most), and a few workers with expired records from RQ's lists.
+            Also removes ended jobs from their registries when their time is over (`maximumExpired` at most),
+            and a few workers with expired records from RQ's lists.
             """,
         [Lua.prelude, Lua.lenient, Lua.attempt, Lua.release, Lua.push, Lua.failing, Lua.countCrash] + """
             forgive()
@@ -130,6 +130,16 @@ extension JobScripts {
               if over > 0 then call('ZREMRANGEBYRANK', registry, kept, kept + over - 1) end
               old = old - over
             end
+            -- RQ's registry has the time of the cancellation, which does not tell when the record ends.
+            local function expireCanceled(queue)
+              local due = call('ZRANGEBYSCORE', $key.expiring(queue), '-inf', SEC, 'LIMIT', 0, math.ceil(old / 5)) or {}
+              for _, job in ipairs(due) do
+                if field($key.job(job), $field.status) ~= $status.canceled then
+                  call('ZREM', $key.canceled(queue), job)
+                end
+                old = math.max(old - 5 * (call('ZREM', $key.expiring(queue), job) or 0), 0)
+              end
+            end
             local function forget(list)
               for _, worker in ipairs(call('SRANDMEMBER', list, 5) or {}) do
                 if call('EXISTS', worker) == 0 then call('SREM', list, worker) end
@@ -150,6 +160,7 @@ extension JobScripts {
               end
               expire($key.finished(queue))
               expire($key.failed(queue))
+              expireCanceled(queue)
             end
             out[1], out[2] = trouble, (left <= 0 or old <= 0) and 1 or 0
             return out

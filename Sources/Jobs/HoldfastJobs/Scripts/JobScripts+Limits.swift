@@ -59,9 +59,8 @@ extension JobScripts {
 
             Reads only. Atomic, so the numbers of a limit are consistent. Keys that cannot be read count as empty.
             """,
-        [Lua.prelude, Lua.lenient] + """
+        [Lua.lenientPrelude] + """
             local out = {}
-            call = lenient
             for at = $#arg.rest, #ARGV do
               local key = ARGV[at]
               local base = $key.limit(key)

@@ -33,6 +33,11 @@ extension JobScripts {
                     if seen[other] == $status.deferred then waiting[#waiting + 1] = other end
                   end
                   local state = seen[other]
+                  if state == '' and not tolerant and redis.call('SISMEMBER', $key.readers(other), one) == 1
+                    and redis.call('EXISTS', $key.job(other), $key.passed(other)) == 0
+                  then
+                    return { other, $reply.missing }
+                  end
                   if state == $status.canceled or state == $status.stopped or (state == $status.failed $
                     and not tolerant) then
                     return { other, state }
@@ -41,10 +46,11 @@ extension JobScripts {
               end
               return {}
             end
+            local lost = status == $status.canceled and redis.call('HGET', hash, $field.lostDependency)
             return { redis.call('EXISTS', hash), status,
               redis.call('XREVRANGE', $key.results(job), '+', '-', 'COUNT', 1),
-              status == $status.deferred and obstacle() or {}, redis.call('HGET', hash, $field.createdAt) or '',
-              redis.call('HGET', hash, $field.repeatsLeft) or '' }
+              lost and { lost, $reply.missing } or status == $status.deferred and obstacle() or {},
+              redis.call('HGET', hash, $field.createdAt) or '', redis.call('HGET', hash, $field.repeatsLeft) or '' }
             """)
 
     static let statuses = RedisScript(
@@ -57,8 +63,7 @@ extension JobScripts {
 
             Atomic. It changes nothing, so it works while the store refuses writes.
             """,
-        [Lua.prelude, Lua.lenient, Lua.strayed, Lua.actual] + """
-            call = lenient
+        [Lua.lenientPrelude, Lua.strayed, Lua.actual] + """
             local out = {}
             for at = $#arg.rest, #ARGV do out[at - 1] = actual(ARGV[at]) end
             return out

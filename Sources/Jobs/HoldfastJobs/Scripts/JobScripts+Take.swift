@@ -64,21 +64,25 @@ extension JobScripts {
             call ends after it has skipped 1000 such ids, or when its jobs carry `maximumTakenBytes`, because the worker
             must hold the whole reply in memory.
 
+            Each job that it takes spends its limit's rate, and one that exceeds the rate returns to its line.
+
             RQ's records of the execution (`rq:execution:…`, `rq:executions:…`, `rq:worker:…:executions`) are created by
             the first renewal, because most jobs end before it. Until then two records of Holdfast's own name the
             execution: the job's field `hf_execution` and the worker's `rq:claims:…`. A job with a limit gets RQ's
             records at once, because Python gives the place of a canceled job away unless it finds them.
             """,
-        [Lua.prelude, Lua.lenient, Lua.span, Lua.strayed, Lua.waits, Lua.enrol] + """
-            -- This holds for the whole script: a broken key must not stop it between the jobs of other queues.
-            call = lenient
+        [Lua.lenientPrelude, Lua.span, Lua.strayed, Lua.waits, Lua.enrol] + """
             local worker, lease, margin = $arg.worker, tonumber($arg.lease) / 1000, tonumber($arg.margin)
             local want, taken, live = tonumber($arg.most), 0, math.ceil(lease) + margin + 60
             local records, mine, postponed = P .. $head.job, $key.claims(worker), $key.postponed(worker)
             local closed, pauses, isAside = {}, { $key.suspended }, false
             for at = $#arg.rest, #ARGV do $pauseOf(at) = $key.paused(ARGV[at]) end
             \(Lua.suspects)
-            \(takeSteps)
+            local deadline, score = string.format('%.6f', NOW + lease), int(math.ceil(NOW + lease) + margin)
+            \(Lua.spendRate)
+            \(choosing)
+            \(leasing)
+            \(claiming)
 
             if redis.call('EXISTS', $key.wakes, $key.batches, postponed, $key.full, unpack(pauses)) > 0 then
               if redis.call('EXISTS', $suspension) == 1 then return { '*', 0, STAMP, '', $more.nothing } end

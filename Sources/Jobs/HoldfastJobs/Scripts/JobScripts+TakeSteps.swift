@@ -2,23 +2,13 @@ import HoldfastRedis
 
 /// The parts of ``take``.
 extension JobScripts {
-    /// - `choose(queue, ids, isLane, taken)` returns the batch of those ids whose jobs wait, and how many ids it has
-    ///   passed. It counts the others in `skipped`, and sets `isFull` at ``maximumTakenBytes``.
-    /// - `register(queue, batch)` gives the batch its leases. It returns false, and leaves none, if a key is broken.
-    /// - `claim(queue, job, execution, known)` marks a job as started, and adds it to the reply `out`.
-    static let takeSteps = LuaFragment(
-        needs: """
-            ISO NOW P STAMP call ended enrol field int lease live margin mine postponesSuspect records span waits worker
-            """,
-        defines: """
-            seen skipped bytes isFull counted fits out filled deadline score usualTimeout usualKeep look choose register
-            renew recount claim
-            """, names: takeNames,
+    /// `choose(queue, ids, isLane, taken)` returns the batch of those ids whose jobs may start, and how many ids it has
+    /// passed. It counts the others in `skipped`, and sets `isFull` at ``maximumTakenBytes``.
+    static let choosing: LuaFragment = LuaFragment(
+        needs: "P call deadline postponesSuspect records score spendRate waits",
+        defines: "seen skipped bytes isFull look choose", names: takeNames,
         """
         local seen, skipped, bytes, isFull = {}, 0, 0, false
-        local counted, fits, out, filled = {}, {}, {}, $#out
-        local deadline, score = string.format('%.6f', NOW + lease), int(math.ceil(NOW + lease) + margin)
-        local usualTimeout, usualKeep = $arg.usualTimeout, $arg.usualKeep
         local function look(queue, job, isLane)
           if seen[job] or not $isPrintable(job) then return nil end
           if isLane and not call('ZSCORE', $key.scheduled(queue), job) then return nil end
@@ -32,6 +22,7 @@ extension JobScripts {
           if not (isLane and $known.status == $status.scheduled or waits(queue, job, $known.status)) then $
             return nil end
           if $known.crashes and postponesSuspect(queue, job, $known.limit or '') then return nil end
+          if $known.limit and $known.limit ~= '' and not spendRate(queue, job, $known.limit) then return nil end
           return known
         end
         local function choose(queue, ids, isLane, taken)
@@ -59,6 +50,14 @@ extension JobScripts {
           return { jobs = jobs, knowns = knowns, executions = executions, members = members, scores = scores,
             deadlines = deadlines }, passed
         end
+        """)
+
+    /// `register(queue, batch)` gives the batch its leases. It returns false, and leaves none, if a key is broken.
+    /// `counted[queue]` then says whether the queue counts its ended jobs.
+    static let leasing: LuaFragment = LuaFragment(
+        needs: "P call mine", defines: "counted fits register", names: takeNames,
+        """
+        local counted, fits = {}, {}
         local function register(queue, batch)
           if counted[queue] == nil then
             counted[queue] = call('EXISTS', $key.retained(queue)) == 1
@@ -73,6 +72,12 @@ extension JobScripts {
           call('ZREM', $key.lease(queue), unpack(batch.members))
           return false
         end
+        """)
+
+    /// What a take undoes in the record of a job that has had an earlier life.
+    private static let renewing: LuaFragment = LuaFragment(
+        needs: "P call ended", defines: "renew recount", names: takeNames + choosing.lists,
+        """
         local function renew(queue, job, hash, known, again)
           if not $known.origin then call('HSET', hash, $field.origin, queue) end
           if again then
@@ -100,6 +105,39 @@ extension JobScripts {
           end
           call('HSET', hash, $field.counted, $times.createdAt)
         end
+        """)
+
+    /// `terms(queue, hash, known, token, executions)` returns the `rest` of a job in the reply.
+    private static let describing: LuaFragment = LuaFragment(
+        needs: "counted field span", defines: "usualTimeout usualKeep terms", names: takeNames + choosing.lists,
+        """
+        local usualTimeout, usualKeep = $arg.usualTimeout, $arg.usualKeep
+        local function terms(queue, hash, known, token, executions)
+          local keep = $known.resultTTL or $defaultResultTTL
+          if keep ~= usualKeep then keep = span(keep, '') end
+          local follows = ($known.successCallback and $known.successCallback ~= '') or $known.webhooks $
+            or ($known.repeatsLeft and $known.repeatsLeft ~= '0')
+            or $known.limit
+          if follows or counted[queue] then keep = '' end
+          local rest = ''
+          if $known.token or $known.crashes or $known.marks or keep ~= usualKeep $
+            or $known.timeout ~= usualTimeout then
+            rest = { $known.timeout or '', token, executions, span($known.crashes or '', 0), tostring(keep) }
+            if $known.repeatsLeft then $rest.repeats = span(field(hash, $field.repeats), 0) end
+            if $known.marks then $rest.repeats, $rest.marks = $rest.repeats or 0, $known.marks end
+          end
+          return rest
+        end
+        """)
+
+    /// `claim(queue, job, execution, known)` marks a job as started, and adds it to the reply `out`.
+    static let claiming: LuaFragment = LuaFragment(
+        needs: "ISO P STAMP call counted ended enrol field int live records score span worker",
+        defines: "out filled claim", names: takeNames + choosing.lists,
+        """
+        \(renewing)
+        \(describing)
+        local out, filled = {}, $#out
         local function claim(queue, job, execution, known)
           local hash, token, executions = records .. job, 1, 1
           if $isSavedByPython then recount(hash, known) end
@@ -118,21 +156,8 @@ extension JobScripts {
             enrol(job, execution, worker, STAMP, tonumber(score), live)
             call('EXPIRE', $key.workerExecutions(worker), live + 60)
           end
-          local keep = $known.resultTTL or $defaultResultTTL
-          if keep ~= usualKeep then keep = span(keep, '') end
-          local follows = ($known.successCallback and $known.successCallback ~= '') or $known.webhooks $
-            or ($known.repeatsLeft and $known.repeatsLeft ~= '0')
-            or $known.limit
-          if follows or counted[queue] then keep = '' end
-          local rest = ''
-          if $known.token or $known.crashes or $known.marks or keep ~= usualKeep $
-            or $known.timeout ~= usualTimeout then
-            rest = { $known.timeout or '', token, executions, span($known.crashes or '', 0), tostring(keep) }
-            if $known.repeatsLeft then $rest.repeats = span(field(hash, $field.repeats), 0) end
-            if $known.marks then $rest.repeats, $rest.marks = $rest.repeats or 0, $known.marks end
-          end
           out[filled + 1], out[filled + 2], out[filled + 3], out[filled + 4] = job, $known.data, $
-            $known.enqueuedAt or '', rest
+            $known.enqueuedAt or '', terms(queue, hash, known, token, executions)
           filled = filled + 4
         end
         """)

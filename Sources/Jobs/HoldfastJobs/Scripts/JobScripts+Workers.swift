@@ -102,7 +102,7 @@ extension JobScripts {
             Atomic, and only for executions that are registered. If the worker lives after all, its outcomes are
             refused. This counts neither as a retry nor as a crash.
             """,
-        [Lua.prelude, Lua.lenient, Lua.release, Lua.push, Lua.leave, Lua.failing] + """
+        [Lua.prelude, Lua.lenient, Lua.release, Lua.push, Lua.running, Lua.failing] + """
             local worker, force = $arg.worker, $arg.evenIfAlive == '1'
             local key = $key.worker(worker)
             local left = 0

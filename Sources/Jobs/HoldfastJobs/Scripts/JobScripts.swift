@@ -18,7 +18,8 @@ public enum JobScripts {
 
     /// The scripts of producers and handlers, besides ``enqueue``.
     static let producing: [RedisScript] = [
-        newestResult, saveMeta, sweep, refill, wake, stage, settle, IDReservation.reserve, IDReservation.release,
+        newestResult, saveMeta, sweep, refill, wake, review, stage, settle, IDReservation.reserve,
+        IDReservation.release,
     ]
 
     /// The scripts of operators.

@@ -4,10 +4,13 @@ extension Lua {
     /// `settle(job, free)` handles the dependents of a job that will never finish, and returns how many were enqueued,
     /// how many still wait, and the entries that ``JobScripts/wake`` must work off because they are many. With `free`
     /// it treats the job as finished, like RQ's `cancel(enqueue_dependents=True)`. Without it the dependents stay
-    /// deferred, as in RQ.
+    /// deferred. `pass(job)` notes that the job counts as finished even when its record is gone.
     static let settle: LuaFragment = LuaFragment(
-        needs: "P abandoned aside call field overrule wake", defines: "settle forsake", names: names,
+        needs: "P abandoned aside call field overrule wake", defines: "pass settle forsake", names: names,
         """
+        local function pass(job)
+          if call('EXISTS', $key.readers(job)) == 1 then call('SET', $key.passed(job), '') end
+        end
         local function settle(job, free)
           local waiting = $key.dependents(job)
           local function deferred()
@@ -27,6 +30,7 @@ extension Lua {
             return 0, before, {}
           end
           abandoned[job] = true
+          pass(job)
           local entries = overrule(job)
           local entry = isMany and aside(job, $status.finished) or wake(job, $status.finished)
           if entry then
@@ -50,10 +54,10 @@ extension Lua {
     /// names do not collide with those of a script, and they cost nothing unless it is called.
     package static let cancel: LuaFragment = LuaFragment(
         needs: "ISO NOW P SEC STAMP call field int ring",
-        defines: "cancelJob hash status queue ended enqueued waiting entries", names: names,
+        defines: "cancelJob hash status queue ended enqueued waiting entries keep", names: names,
         """
         local function cancelJob(job, frees)
-        \(LuaText([lenient, push, wake, leave, settle]))\
+        \(LuaText([lenient, push, wake, leave, running, settle, span, retain]))\
         local hash = $key.job(job)
         if redis.call('HEXISTS', hash, $field.data) == 0 then return { $reply.missing } end
         local status, queue = actual(job), field(hash, $field.origin)
@@ -67,9 +71,12 @@ extension Lua {
         leave(queue, job)
         forsake(job)
         redis.call('HSET', hash, $field.status, $status.canceled)
-        redis.call('PERSIST', hash)
-        redis.call('ZADD', $key.canceled(queue), SEC, job)
         local enqueued, waiting, entries = settle(job, frees)
+        local keep = span(field(hash, $field.failureTTL), 31536000)
+        if keep ~= 0 then redis.call('ZADD', $key.canceled(queue), SEC, job) end
+        if keep > 0 then redis.call('ZADD', $key.expiring(queue), int(SEC + keep + 1), job) end
+        retain(job, keep, false)
+        if keep == 0 then redis.call('UNLINK', $key.results(job)) end
         return { $reply.canceled, enqueued, waiting, entries }
         end
 

@@ -56,22 +56,38 @@ extension Lua {
 
         """)
 
-    /// - `leave(queue, job)` removes a job that does not run from its queue and all registries. It takes time linear in
-    ///   the length of the queue, as in RQ.
-    /// - `running(job)` returns the job's registered executions as tables of `queue`, `id`, `worker` and `started`
-    ///   (Unix seconds, '' if unknown). It looks at the execution that the record names, and at the list of executions.
+    /// `leave(queue, job)` removes a job that does not run from its queue and all registries. For a job in a queue it
+    /// takes time linear in the queue's length, as in RQ.
     static let leave: LuaFragment = LuaFragment(
-        needs: "P call field", defines: "leave running", names: names,
+        needs: "P call field strayed", defines: "leave", names: names,
         """
         local function leave(queue, job)
-          call('LREM', $key.queue(queue), 0, job)
+          local hash = $key.job(job)
+          local status = field(hash, $field.status)
+          local isElsewhere = status == $status.canceled
+          if status == $status.scheduled or status == $status.deferred or status == $status.rateLimited then
+            isElsewhere = not strayed(job, queue, status)
+          elseif status == $status.finished or status == $status.failed or status == $status.stopped then
+            isElsewhere = field(hash, $field.startedAt) ~= ''
+          end
+          -- Python can enqueue a job that stays in its other place too.
+          if not (isElsewhere and strayed(job, queue, $status.queued)) then call('LREM', $key.queue(queue), 0, job) end
           for _, registry in ipairs({ $registry.finished, $registry.failed, $registry.deferred, $registry.scheduled, $
             $registry.canceled, $registry.ready }) do
             call('ZREM', $key.registry(registry, queue), job)
           end
-          local limited = field($key.job(job), $field.limit)
+          call('ZREM', $key.expiring(queue), job)
+          local limited = field(hash, $field.limit)
           if limited ~= '' then call('ZREM', $key.rateLimited(limited), job) end
         end
+
+        """)
+
+    /// `running(job)` returns the job's registered executions as tables of `queue`, `id`, `worker` and `started` (Unix
+    /// seconds, '' if unknown). It looks at the execution that the record names, and at the list of executions.
+    static let running: LuaFragment = LuaFragment(
+        needs: "P call field", defines: "running", names: names,
+        """
         local function running(job)
           local hash, found, seen = $key.job(job), {}, {}
           local function look(queue, execution)

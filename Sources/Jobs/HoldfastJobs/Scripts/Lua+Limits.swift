@@ -6,7 +6,8 @@ extension Lua {
     /// - `rq:rl:<key>:allowed` holds the jobs that have a place, and `…:rate_limited` those that wait for one, oldest
     ///   first.
     /// - `rq:hf:due:<key>`, Holdfast's own, says when the bucket of the rate will be full again. It is a separate key
-    ///   because RQ's maintenance deletes the keys of a limit without jobs.
+    ///   because RQ's maintenance deletes the keys of a limit without jobs. It paces the entries into the queues, and
+    ///   so Python's workers too. `rq:hf:starts:<key>` is the bucket of the starts; see ``spendRate``.
     ///
     /// The functions:
     /// - `limit(job)` returns the limit in a job's record as `{key, concurrency, interval, burst}`, or nil.
@@ -105,4 +106,36 @@ extension Lua {
             end
 
             """)
+
+    /// `spendRate(queue, job, key)` returns whether the rate of a limit lets the job start now. Otherwise the job gives
+    /// its place up, and waits ahead of those that have never had one. The limit admits the next job when it may
+    /// start.
+    static let spendRate: LuaFragment = LuaFragment(
+        needs: "NOW P call int", defines: "returned spendRate", names: names,
+        """
+        local returned = 0
+        local function spendRate(queue, job, key)
+          local rate = call('HMGET', $key.limit(key), $list(rate: $limitField.interval, $limitField.burst)) or {}
+          local interval = tonumber($rate.interval or '')
+          if not interval then return true end
+          local function store(bucket, due)
+            call('SET', bucket, string.format('%.6f', due), 'PX', int(math.ceil((due - NOW) * 1000) + 1))
+          end
+          local burst = interval * (tonumber($rate.burst or '') or 1)
+          local due = math.min(math.max(tonumber(call('GET', $key.starts(key)) or '') or 0, NOW), NOW + burst)
+          if due + interval - NOW <= burst + 0.000001 then
+            store($key.starts(key), due + interval)
+            return true
+          end
+          returned = returned + 1
+          local order = (tonumber(call('ZSCORE', $key.allowed(key), job) or '') or NOW) - 1e9 + returned / 1000000
+          -- A job that cannot wait there must not be lost.
+          if not call('ZADD', $key.rateLimited(key), string.format('%.6f', order), job) then return true end
+          call('ZREM', $key.allowed(key), job)
+          call('HSET', $key.job(job), $field.status, $status.rateLimited, $field.origin, queue)
+          store($key.starts(key), due)
+          store($key.bucket(key), due)
+          return false
+        end
+        """)
 }

@@ -14,11 +14,11 @@ extension Lua {
     static let plainSuccess: LuaFragment = LuaFragment(
         needs: "ISO P SEC STAMP call count forgive int trouble",
         defines: "worker sections outcomes successes spent at "
-            + "records waits runs marked remember renewed check settlePlain", names: JobScripts.completeNames,
+            + "records waits runs marked readers remember renewed check settlePlain", names: JobScripts.completeNames,
         """
         local worker, sections, outcomes, successes, spent, at = $arg.worker, {}, {}, 0, 0, $#arg.rest
         local records, waits, runs = P .. $head.job, P .. $head.dependencies, P .. $head.execution
-        local marked = $key.completed(worker)
+        local marked, readers = $key.completed(worker), P .. $head.readers
         local function remember(members)
           call('LPUSH', marked, unpack(members))
           call('LTRIM', marked, 0, \(JobScripts.keptMarks - 1))
@@ -33,7 +33,8 @@ extension Lua {
             local hash, member = records .. job, job .. ':' .. $success.execution(place)
             n = n + 1
             members[n], hashes[n], jobs[n] = member, hash, job
-            relations[2 * n - 1], relations[2 * n] = hash .. $tail.dependents, waits .. job .. $tail.dependencies
+            relations[3 * n - 2], relations[3 * n - 1] = hash .. $tail.dependents, waits .. job .. $tail.dependencies
+            relations[3 * n] = readers .. job
             if renewed then executions[n] = runs .. member end
           end
           local scores = call('ZMSCORE', $key.wip(section.queue), unpack(members))

@@ -45,7 +45,8 @@ extension Lua {
     /// `prune(queue, kind, job)` notes that a job has ended as `finished` or `failed`. If the queue keeps only a number
     /// of them (``Queue/retain(_:)``), it deletes the records that ended first, at most 500 in one script beside one
     /// for each job. It costs one command for a queue
-    /// without such a number. A record that is live again, or ended differently since, only leaves the list.
+    /// without such a number. A record that is live again, ended differently since, or has readers, only leaves the
+    /// list.
     static let prune: LuaFragment = LuaFragment(
         needs: "NOW P actual call", defines: "limits ends spare prune", names: names,
         """
@@ -69,7 +70,8 @@ extension Lua {
             local status = $known.status
             -- Python has saved the job while it ran, or has given its id to a new job, which may wait anywhere.
             if $known.startedAt == '' then status = $known.createdAt == $known.counted and actual(old[index]) end
-            if status == kind or (kind == $status.failed and status == $status.stopped) then
+            local isRead = kind == $status.finished and call('EXISTS', $key.readers(old[index])) == 1
+            if not isRead and status == kind or (kind == $status.failed and status == $status.stopped) then
               call('ZREM', $key.registry(kind, queue), old[index])
               call('UNLINK', hash, hash .. $tail.dependents, $key.dependencies(old[index]),
                 $key.results(old[index]))

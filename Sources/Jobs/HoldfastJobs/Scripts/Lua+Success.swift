@@ -24,6 +24,7 @@ extension Lua {
         function settle.value(queue, job, execution, started, ran, _, value, _, keep)
           local hash, plain, repeats = $key.job(job), tonumber(keep), 0
           keep = plain or span(field(hash, $field.resultTTL), 500)
+          if not alone and call('EXISTS', $key.readers(job)) == 1 then keep = -1 end
           successes, spent = successes + 1, spent + (tonumber(ran) or 0)
           if plain == 0 and alone then
             mark(job, execution)

@@ -9,9 +9,9 @@ extension Lua {
     static let wakingBound = "if looked + 10 * count > \(maximumWaking) then return aside(job, status) end"
 
     /// Dependents that wait for a job, and that this job need not hold up any longer.
-    /// - `wake(job, status)` enqueues the dependents of `job` whose dependencies are met: each has finished or is gone,
-    ///   or has failed and the dependent allows that. If there are many, it puts them all aside for ``JobScripts/wake``
-    ///   and returns the name of that entry.
+    /// - `wake(job, status)` enqueues the dependents of `job` whose dependencies are met: each has finished, or has
+    ///   failed and the dependent allows that. ``readers`` has the rule for one that is gone. If there are many, it
+    ///   puts them all aside for ``JobScripts/wake`` and returns the name of that entry.
     /// - `free(child, job, status)` does it for one dependent. Returns true if the dependent was enqueued, false if it
     ///   still waits, nil if it does not wait at all, and 'later' if another script must go on with it.
     /// - `met(child, job, tolerant)` checks the other dependencies of a dependent, of which Python allows any number.
@@ -44,7 +44,10 @@ extension Lua {
             if other == job then return false end
             looked = looked + 1
             local state = actual(other)
-            if state == '' or state == $status.finished or state == $status.failed and tolerant then return false end
+            if state == $status.finished or (state == $status.failed or state == '') and tolerant then return false end
+            if state == '' then
+              return call('SISMEMBER', $key.readers(other), child) == 1 and call('EXISTS', $key.passed(other)) == 0
+            end
             -- A dependency that had finished may have been enqueued again, and knows nothing of this job.
             if call('SADD', $key.dependents(other), child) == 1 then expire(other, state) end
             return true

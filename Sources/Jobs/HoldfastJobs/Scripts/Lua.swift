@@ -20,33 +20,41 @@ package enum Lua {
     ///   numbers that a script passes with 17 digits, which costs more than the rest of the command.
     ///
     /// It ends the script if the store has a later format; see ``StoreFormat``.
-    package static let basics: LuaFragment = LuaFragment(
-        defines: "P call T SEC USEC NOW field written int", names: names,
-        """
-        local P = $prefix
-        local call = redis.call
-        local T = redis.call('TIME')\(TestClock.lua)
-        do
-          -- While a slot moves, the key may be on the other node, and that must not stop a heartbeat.
-          local format = tonumber(redis.pcall('GET', $key.format)) or 0
-          \(StoredFormat.refuseLater("format"))
-        end
-        local SEC, USEC = tonumber(T[1]), tonumber(T[2])
-        local NOW = SEC + USEC / 1000000
-        local function field(hash, name)
-          return call('HGET', hash, name) or ''
-        end
-        local written = {}
-        local function int(number)
-          local text = written[number]
-          if not text then
-            text = string.format('%d', number)
-            written[number] = text
-          end
-          return text
-        end
+    package static let basics: LuaFragment = basics(calling: "redis.call", needs: "")
 
-        """)
+    /// The prelude of a script that no broken key may stop: its `call` is `lenient`.
+    static let lenientPrelude: LuaFragment = LuaFragment(
+        LuaText([lenientCall, basics(calling: "lenient", needs: "lenient"), jobBasics]))
+
+    private static func basics(calling function: String, needs: String) -> LuaFragment {
+        LuaFragment(
+            needs: needs, defines: "P call T SEC USEC NOW field written int", names: names,
+            """
+            local P = $prefix
+            local call = \(function)
+            local T = redis.call('TIME')\(TestClock.lua)
+            do
+              -- While a slot moves, the key may be on the other node, and that must not stop a heartbeat.
+              local format = tonumber(redis.pcall('GET', $key.format)) or 0
+              \(StoredFormat.refuseLater("format"))
+            end
+            local SEC, USEC = tonumber(T[1]), tonumber(T[2])
+            local NOW = SEC + USEC / 1000000
+            local function field(hash, name)
+              return call('HGET', hash, name) or ''
+            end
+            local written = {}
+            local function int(number)
+              local text = written[number]
+              if not text then
+                text = string.format('%d', number)
+                written[number] = text
+              end
+              return text
+            end
+
+            """)
+    }
 
     /// - `STAMP`: the time as text for streams and executions. `ISO`: as text for jobs and workers (H. Hinnant's
     ///   civil_from_days).
@@ -84,13 +92,8 @@ package enum Lua {
 
     /// `lenient(…)` runs a command whose error does not end the script. It returns nil then, and keeps the first error
     /// in `trouble`.
-    ///
-    /// `forgive()` makes `call` lenient from then on. Redis does not undo the writes of a script that fails. So scripts
-    /// that handle a batch forgive before their first write: a broken key of one job must not stop the script in the
-    /// middle of the others. But `forgive()` ends the script if the server refuses all writes, as a replica does, or a
-    /// server whose disk is full. Otherwise nothing would be written, and the answer would say that all went well.
-    static let lenient: LuaFragment = LuaFragment(
-        needs: "P call", defines: "trouble lenient forgive", names: names,
+    private static let lenientCall: LuaFragment = LuaFragment(
+        defines: "trouble lenient",
         """
         local trouble = ''
         local function lenient(...)
@@ -101,12 +104,24 @@ package enum Lua {
           end
           return reply
         end
-        local function forgive()
-          redis.call('DEL', $key.nothing)
-          call = lenient
-        end
 
         """)
+
+    /// Includes `lenient`.
+    ///
+    /// `forgive()` makes `call` lenient from then on. Redis does not undo the writes of a script that fails. So scripts
+    /// that handle a batch forgive before their first write: a broken key of one job must not stop the script in the
+    /// middle of the others. But `forgive()` ends the script if the server refuses all writes, as a replica does, or a
+    /// server whose disk is full. Otherwise nothing would be written, and the answer would say that all went well.
+    static let lenient: LuaFragment = LuaFragment(
+        needs: "P call", defines: "forgive", names: names,
+        [lenientCall] + """
+            local function forgive()
+              redis.call('DEL', $key.nothing)
+              call = lenient
+            end
+
+            """)
 
     /// `attempt(body, …)` calls `body(…)` for one entry of a batch. An error does not end the script: the call returns
     /// nil, and `trouble` keeps the first error.

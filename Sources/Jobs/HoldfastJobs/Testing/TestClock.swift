@@ -23,7 +23,7 @@ package final class TestClock: Runtime {
 
     /// A script as it would be with ``path``, for a test that shares its process with others.
     package static func shifted(_ source: String) -> String {
-        let reading: String = "local call = redis.call\nlocal T = redis.call('TIME')"
+        let reading: String = "local T = redis.call('TIME')"
         return path == nil ? source.replacing(reading, with: reading + shift, maxReplacements: 1) : source
     }
 

@@ -77,7 +77,7 @@ extension Worker {
     func maintainQueues(in partition: WorkerPartition) async -> Bool {
         var hasMore: Bool = false
         // A failure of one step must not skip the others.
-        for step in [repair, promote, wakeDependents, settleBatches] {
+        for step in [repair, promote, wakeDependents, settleBatches, reviewDependencies] {
             do { if try await step(partition) { hasMore = true } } catch { emit(.troubled(error)) }
         }
         do { try await sweep(partition) } catch { emit(.troubled(error)) }
@@ -147,6 +147,14 @@ extension Worker {
         let reply = try await partition.run(JobScripts.wake, [""], idempotent: false)
         emit(trouble: reply.array?.first, in: partition)
         return (reply.array ?? []).dropFirst().first?.integer == 1
+    }
+
+    private func reviewDependencies(_ partition: WorkerPartition) async throws(RedisError) -> Bool {
+        try await client.inPieces(limit: Self.piecesInTurn) { () throws(RedisError) in
+            let reply = try await partition.run(JobScripts.review, [])
+            emit(trouble: reply.array?.first, in: partition)
+            return reply.array?.last?.integer == 1
+        }
     }
 
     /// Enqueues the jobs of large batches whose producers have died.

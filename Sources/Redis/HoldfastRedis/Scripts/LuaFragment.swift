@@ -11,7 +11,7 @@ package struct LuaFragment: Sendable {
     package let text: LuaText
     let names: LuaNames
     /// The lists that it declares with `$list`. The code behind it can use them.
-    let lists: LuaNames
+    package let lists: LuaNames
 
     /// - Parameters:
     ///   - needs: Names, separated by white space.

@@ -23,6 +23,7 @@ package struct JobFollowers: Sendable {
             var alarming = JobOptions(
                 id: try JobID(alarm), resultTTL: .span(.zero), description: "wakes agent run \(run)")
             alarming.dependencies = [job]
+            alarming.looseDependencies = [job]
             alarming.toleratesFailedDependencies = true
             var watching: JobOptions = [.id(try JobID(watch)), .resultTTL(.span(.zero)), .delay(JobWatch.firstPause)]
             watching.repetition = JobWatch.repetition

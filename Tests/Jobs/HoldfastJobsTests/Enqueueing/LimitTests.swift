@@ -220,6 +220,37 @@ import Testing
         }
     }
 
+    @Test func aBacklogStartsAtTheRateAndInItsOrder() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let ids = try await queue.enqueue(try jobs(3, .limit("api", rate: .init(1, per: .seconds(600)))))
+            func passInterval() async throws {
+                try await redis.client.send(RedisCommand("DEL", "rq:hf:due:api", "rq:hf:starts:api"))
+                try await redis.refill()
+            }
+            for _ in 1...2 { try await passInterval() }
+            #expect(try await queue.waiting() == ids)
+            for id in ids {
+                #expect(try await redis.take(5, from: "q", lease: .seconds(60)).map(\.job) == [id])
+                try await redis.refill()
+                #expect(try await queue.waiting().isEmpty)
+                try await passInterval()
+            }
+        }
+    }
+
+    @Test func aRetrySpendsTheRate() async throws {
+        try await withRedis { redis in
+            let queue = try redis.queue("q")
+            let ids = try await queue.enqueue(
+                try jobs(1, .limit("api", rate: .init(1, per: .seconds(600))), .retry(RetryPolicy(maximum: 3))))
+            let first = try await redis.take(from: "q", lease: .seconds(60))
+            _ = try await redis.complete([(first[0], .failure(reason: "no", retry: .policy))])
+            #expect(try await redis.take(from: "q", lease: .seconds(60)).isEmpty)
+            #expect(try await queue.fetch(ids[0])?.status == .rateLimited)
+        }
+    }
+
     @Test func aRateThatIsRelaxedHoldsNobodyUpForTheOldOne() async throws {
         try await withRedis { redis in
             let queue = try redis.queue("q")

@@ -233,7 +233,7 @@ import Testing
     /// Keys that enqueueing writes, and what asks for them.
     private static let written: [String] = [
         "rq:queues", "rq:queue:q", "rq:scheduled:q", "rq:deferred:q", "rq:groups", "rq:group:g", "rq:hf:unique",
-        "rq:job:parent", "rq:job:parent:dependents", "rq:job::child:dependencies",
+        "rq:job:first:dependents", "rq:job::child:dependencies", "rq:hf:readers:first", "rq:hf:awaited",
         "rq:rl-keys", "rq:rl:k", "rq:rl:k:allowed", "rq:rl:k:rate_limited",
     ]
 
@@ -245,7 +245,7 @@ import Testing
                 try NewJob("f", options: [.id(JobID("first"))]),
                 try NewJob("f", options: [.id(JobID("timed")), .delay(.seconds(60))]),
                 try NewJob("f", options: [.id(JobID("grouped")), .group(GroupName("g")), .unique("k")]),
-                try NewJob("f", options: [.id(JobID("child")), .after(JobID("parent"))]),
+                try NewJob("f", options: [.id(JobID("child")), .after(JobID("first"))]),
                 try NewJob("f", options: [.id(JobID("limited")), .limit("k", concurrency: 1)]),
             ]
             let refusal = await #expect(throws: JobsError.self) { try await queue.enqueue(jobs) }

@@ -11,7 +11,12 @@ extension Judge {
                 guard let status = snapshot.field("rq:job:\(parent)", "status") else { return false }
                 return status != "finished" && !(status == "failed" && toleratesFailure)
             }
-            expect(!holding.isEmpty, .dependency, "the job \(child) is deferred and nothing holds it: \(parents)")
+            let isReviewed = parents.contains {
+                snapshot["rq:job:\($0)"] == nil && snapshot["rq:hf:readers:\($0)"]?.members.contains(child) == true
+            }
+            expect(
+                !holding.isEmpty || isReviewed, .dependency,
+                "the job \(child) is deferred and nothing holds it: \(parents)")
             for parent in holding {
                 let isKnown = snapshot["rq:job:\(parent):dependents"]?.members.contains(child) == true
                 expect(isKnown, .dependency, "the job \(child) waits for \(parent), which does not know")
@@ -24,6 +29,7 @@ extension Judge {
             let status = job.fields["status"] ?? "created"
             switch status {
             case "finished":
+                if snapshot["rq:hf:readers:\(id)"] != nil { continue }
                 let isForever = job.fields["result_ttl"]?.hasPrefix("-") == true
                 expect(
                     (job.ttl == nil) == isForever, .expiry, "the finished job \(id) has the TTL \(Self.text(job.ttl))")

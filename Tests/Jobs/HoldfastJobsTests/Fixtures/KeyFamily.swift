@@ -15,7 +15,10 @@ struct KeyFamily: Hashable, CustomStringConvertible {
         if parts[1] == "hf" {
             // Ours: a kind, and for some a queue or a worker.
             let rest = parts[2].split(separator: ":", maxSplits: 1).map(String.init)
-            let hasName = ["keep", "ended", "due", "wake", "woken", "batch", "suspect", "postponed", "used"].contains(
+            let hasName = [
+                "keep", "ended", "due", "wake", "woken", "batch", "suspect", "postponed", "used", "readers", "passed",
+                "starts", "expiring",
+            ].contains(
                 rest[0])
             pattern = hasName ? "\(parts[0]):hf:\(rest[0]):*" : key
         } else if parts[2].contains(":first_seen:") {
@@ -99,6 +102,8 @@ struct KeyFamily: Hashable, CustomStringConvertible {
             ("rq:rl-keys", "set", .never), ("rq:rl:*", "hash", .never), ("rq:hf:refill", "string", .always),
             ("rq:hf:due:*", "string", .always), ("rq:hf:wakes", "zset", .never), ("rq:hf:wake:*", "set", .never),
             ("rq:hf:woken:*", "hash", .always), ("rq:hf:staged", "zset", .never), ("rq:hf:batches", "zset", .never),
+            ("rq:hf:readers:*", "set", .never), ("rq:hf:passed:*", "string", .never), ("rq:hf:awaited", "zset", .never),
+            ("rq:hf:starts:*", "string", .always), ("rq:hf:expiring:*", "zset", .never),
             ("rq:hf:batch:*", "list", .never), ("rq:hf:wakes:*", "hash", .never),
         ]
         for (pattern, type, expiry) in others { known[KeyFamily(pattern)] = (type, expiry) }

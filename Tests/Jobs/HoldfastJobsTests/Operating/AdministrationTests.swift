@@ -57,7 +57,6 @@ import Testing
             #expect(try await queue.fetch(id)?.status == .canceled)
             #expect(try await queue.counts().canceled == 1)
             #expect(try await redis.take(from: "q", lease: .seconds(60)).isEmpty)
-            #expect(try await redis.text("TTL", RedisArgument("rq:job:\(id)")) == "-1")
             await expectRefusal(.wrongState, "is canceled already") {
                 try await administration.cancel(id)
             }

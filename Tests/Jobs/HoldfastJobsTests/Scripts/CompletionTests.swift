@@ -163,9 +163,8 @@ import Testing
             let jobs = try await redis.take(2, from: "q", lease: .seconds(60))
             #expect(try await redis.complete(jobs.map { ($0, .success(nil)) }) == ["finished", "finished"])
             #expect(try await queue.waiting() == [child])
-            #expect(try await queue.fetch(first) == nil)
             #expect(try await redis.text("EXISTS", RedisArgument("rq:job:\(first):dependents")) == "0")
-            #expect(try await redis.complete([(jobs[0], .success(nil))]) == ["repeated"])
+            #expect(try await redis.complete(jobs.map { ($0, .success(nil)) }) == ["repeated", "repeated"])
         }
     }
 }
