@@ -4,6 +4,9 @@
  * higher number has the higher identity, and the spares begin in any order. No server ever stops, so a restart without
  * data is the special case in which nobody reaches the old server again.
  *
+ * A superseded server that returns is a spare too. So is the twin of a server; a restart with complete data and without
+ * a twin changes nothing here, because its new identity stays below those of all spares.
+ *
  * A spare is admitted in these steps, and each step reads the other servers one by one:
  *   1. Voters of other places record its identity.
  *   2. It finds that Q of them have done so, and that none of these knows of another that it is superseded.
@@ -16,6 +19,9 @@
  *
  *   SPARES=n       the number of further servers (1)
  *   LEASES         servers keep leases in place of tokens: a grant ends with its attempt, and no marks are copied
+ *   TWIN           with LEASES: the spare is a copy of a disk, and votes at once. Only the attempts count that begin
+ *                  after Q others have recorded it and the earlier attempts have ended
+ *   SAME_IDENTITY  the twin keeps the identity of its original
  *   ANY_VIEW       a server does not look at the view
  *   LATE_VIEW      the view names only the servers that have not answered yet
  *   FEW_RECORDS    one voter fewer records the identity
@@ -50,16 +56,23 @@ byte view[A], granted[A]; /* bit sets of servers                                
 byte begun;               /* the number of attempts so far                                         */
 byte running, holding;    /* bit sets of attempts                                                  */
 bool isIssued;
+#ifdef TWIN
+byte excused = 255;       /* bit set of the attempts that a twin may disturb                      */
+#else
+#define excused 0
+#endif
 hidden byte unique, exclusive, k, j, superseded, places;
 
 /* Sets `superseded` to the servers that the recorded spares supersede. */
 inline judge(recorded) {
     superseded = 0;
+#ifndef SAME_IDENTITY
     for (k : N .. SERVERS - 1) {
         for (j : 0 .. k - 1) {
             if :: BIT(recorded, k) && place[j] == place[k] -> superseded = superseded | (1 << j) :: else fi
         }
     }
+#endif
 }
 
 /* Sets `places` to those of the servers. */
@@ -105,7 +118,7 @@ end:
     :: atomic { granted[a] == view[a] && !BIT(holding, a) ->
         printf("MSC: attempt %d succeeds\n", a);
 #ifdef LEASES
-        exclusive = holding == 0; assert(exclusive);
+        exclusive = (holding & ~excused) == 0 || BIT(excused, a); assert(exclusive);
 #else
         unique = !isIssued; assert(unique); isIssued = true;
 #endif
@@ -151,6 +164,9 @@ endWait:
 proctype Spare(byte me) {
     byte seen, learned, earlier;
     bool isCopying, hasMark;
+#ifdef TWIN
+    voters = voters | (1 << me);
+#endif
 #ifdef EARLY_WAIT
     wait();
 #endif
@@ -159,6 +175,9 @@ endRecord:
     atomic { learned = 0; isCopying = true };
 #ifndef EARLY_WAIT
     wait();
+#endif
+#ifdef TWIN
+    excused = (1 << begun) - 1;
 #endif
 endCopy:
     consult(Q);

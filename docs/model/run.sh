@@ -184,6 +184,8 @@ members-leases       | short | holds      | -DLEASES
 members-two          | long  | holds      | -DSPARES=2
 members-two-leases   | long  | holds      | -DSPARES=2 -DLEASES
 members-five         | long  | holds      | -DN=5
+members-twin         | short | holds      | -DLEASES -DTWIN
+members-twin-same    | short | exclusive  | -DLEASES -DTWIN -DSAME_IDENTITY
 members-any-view     | short | unique     | -DANY_VIEW
 members-late-view    | long  | unique     | -DLATE_VIEW
 members-few-records  | long  | unique     | -DFEW_RECORDS

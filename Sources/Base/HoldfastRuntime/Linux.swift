@@ -39,6 +39,12 @@ package enum Linux {
         Glibc.send(socket, bytes.baseAddress, bytes.count, Int32(MSG_NOSIGNAL))
     }
 
+    /// Makes the socket's end discard what is still unsent, and reset the connection.
+    package static func resetOnClose(_ socket: Int32) {
+        var option = linger(l_onoff: 1, l_linger: 0)
+        setsockopt(socket, SOL_SOCKET, SO_LINGER, &option, socklen_t(MemoryLayout<linger>.size))
+    }
+
     /// Says in plain words what the `errno` of a socket means.
     package static func sentence(forSocketError code: Int32) -> String {
         switch code {

@@ -17,11 +17,6 @@ struct CommandFailure: Error, Hashable {
 /// An error of another room whose description is such a sentence already.
 protocol ExplainedFailure: Error, CustomStringConvertible {
     var exitCode: ExitCode { get }
-    var sentence: String { get }
-}
-
-extension ExplainedFailure {
-    var sentence: String { description }
 }
 
 extension ClusterError: ExplainedFailure {
@@ -72,8 +67,6 @@ extension LockError: ExplainedFailure {
 }
 
 extension AdmissionError: ExplainedFailure {
-    var sentence: String { NodeName.told(description) }
-
     var exitCode: ExitCode {
         switch self {
         case .invalid: .usage

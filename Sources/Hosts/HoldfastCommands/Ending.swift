@@ -14,7 +14,7 @@ struct Ending: Equatable {
         case is CancellationError: Ending(code: .interrupted, complaint: "holdfast: interrupted")
         case let failure as CommandFailure: Ending(code: failure.code, complaint: "holdfast: \(failure.sentence)")
         case let explained as any ExplainedFailure:
-            Ending(code: explained.exitCode, complaint: "holdfast: \(explained.sentence)")
+            Ending(code: explained.exitCode, complaint: "holdfast: \(explained)")
         default: parsing(error)
         }
     }

@@ -74,6 +74,7 @@ extension LocalCluster {
             directory: directory, lifetime: lifetime, members: members, adopted: found.keys.sorted(),
             configuration: configuration, access: access, lock: lock, runtime: runtime)
         try await cluster.startMissing()
+        if earlier == nil { await cluster.noteNewNodes() }
         if lifetime == .detached { cluster.release() }
         return cluster
     }
@@ -92,6 +93,16 @@ extension LocalCluster {
             sentinelPorts: places.filter { $0.role == .sentinel }.map(\.port),
             firstPrimary: (stores.first { $0.name == primary } ?? stores[0]).port,
             failureTimeout: configuration.failureTimeout)
+    }
+
+    private func noteNewNodes() async {
+        let note: NewServer = configuration.isThrowAway ? .throwAway : .lasting
+        for node in nodes {
+            let client = RedisClient(node.configuration, runtime: runtime)
+            // Without the note, the initialisation only takes longer.
+            try? await note.note(on: client)
+            await client.close()
+        }
     }
 
     /// Starts what does not run; on failure stops what this call started.

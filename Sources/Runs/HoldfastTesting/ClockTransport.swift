@@ -51,6 +51,8 @@ struct ClockTransport: ByteTransport {
 
         func close() { base.close() }
 
+        func abort() { base.abort() }
+
         func write(_ bytes: ByteBuffer) {
             var output = ByteBuffer()
             rest.withLock { input in

@@ -142,18 +142,3 @@ import Testing
         }
     }
 }
-
-@Suite("Names of lock nodes") struct NodeNameTests {
-    @Test(arguments: [
-        ("it is node 2 of the cluster, but listed as node 0", "it is node-3 of the cluster, but listed as node-1"),
-        (
-            "holdfast cluster admit --node 3 --floor-from-clock",
-            "holdfast cluster admit --node node-4 --floor-from-clock"
-        ),
-        ("node 0: no answer; node 1: held", "node-1: no answer; node-2: held"),
-        ("every node, node-2 and 5 nodes", "every node, node-2 and 5 nodes"), ("node", "node"),
-    ])
-    func areThoseOfTheStatus(_ text: String, _ told: String) {
-        #expect(NodeName.told(text) == told)
-    }
-}

@@ -176,7 +176,7 @@ import Testing
                 eval "$(sed -n '/^redis-cli ACL SETUSER/,/^```/{/^```/!p}' $pages)"
                 export HOLDFAST_STORE="redis://jobs:PASSWORD@${url#*//}"
                 export HOLDFAST_NODES="redis://locks:PASSWORD@${url#*//}"
-                "$HF" cluster init >&2; "$HF" lock a -- echo locked
+                "$HF" cluster init --maximum-ttl 2 >&2; "$HF" lock a --ttl 2s -- echo locked
                 "$HF" enqueue q holdfast.echo 7 --id a; "$HF" worker q --burst --quiet; "$HF" job wait a; "$HF" info >&2
                 echo '{"turns": [{"calls": [{"tool": "accounts"}]}, {"say": "Done."}]}' >'\(cluster.directory)/script'
                 "$HF" agent run --model 'scripted:\(cluster.directory)/script' go >&2

@@ -17,6 +17,7 @@ import Testing
             try await withServers(in: directory) { old, new in
                 // The new server waits for so long before it votes.
                 _ = try await LockCluster.initialize(old, maximumTTL: .seconds(1))
+                _ = try await LockCluster.admit(2, of: new, floor: .fromOtherNodes, patience: .seconds(60))
                 try await connect(new) { $0.votingNodes == 3 }
             }
             try await Archive.members.record(directory, check: check)

@@ -27,7 +27,7 @@ extension LockError: CustomStringConvertible {
                 + (retryAfter.map { ", whose lease ends in \($0.milliseconds) ms unless it is renewed" } ?? "")
         case .unavailable(let name, let nodes):
             "no majority of lock nodes can vote for \(name): "
-                + nodes.enumerated().map { "node \($0.offset): \($0.element)" }.joined(separator: "; ")
+                + nodes.enumerated().map { "\(NodeName.of($0.offset)): \($0.element)" }.joined(separator: "; ")
         case .lost(let name, let token, let reason): "the lease of \(name) with token \(token) was lost: \(reason)"
         case .cancelled(let name): "cancelled while waiting for \(name)"
         }

@@ -111,7 +111,7 @@ struct BenchClientCommand: AsyncParsableCommand {
             message = .done(figures)
         } catch {
             let failure: (any ExplainedFailure)? = error as? any ExplainedFailure
-            message = .failed(sentence: failure?.sentence ?? "\(error)", code: (failure?.exitCode ?? .failed).rawValue)
+            message = .failed(sentence: "\(error)", code: (failure?.exitCode ?? .failed).rawValue)
         }
         try Output.standard.jsonLine(message)
     }

@@ -2,10 +2,12 @@ import ArgumentParser
 import HoldfastConnection
 import HoldfastLocks
 import HoldfastRedis
+import HoldfastValues
 
 struct ClusterAdmit: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "admit", abstract: "Let a lock node vote again after too many nodes lost their data.",
+        commandName: "admit",
+        abstract: "Give a server the place of a lock node, or let it vote again after a loss of data.",
         discussion: """
             A lock node that lost its data may have forgotten fencing tokens, so it does not vote. The other nodes \
             admit it again as long as a majority of them remembers the tokens. If that majority is gone, for example \
@@ -19,7 +21,8 @@ struct ClusterAdmit: AsyncParsableCommand {
             fewer than half a million locks per second were granted. In any case the node continues above everything \
             that the answering nodes remember.
 
-            Without a floor, the command gives a superseded server its place back.
+            Without a floor, the command gives the place to a new server at another address, or back to a superseded \
+            one.
 
             The node must wait for longer than the cluster's maximum TTL. Until then the command waits as long as \
             --wait allows, or ends with exit status 75 and says how much time is left.
@@ -28,6 +31,8 @@ struct ClusterAdmit: AsyncParsableCommand {
             answer, 75 it is too early.
 
             Examples:
+              holdfast cluster admit --nodes redis://a,redis://b,redis://new \\
+                --node node-3 --wait 2m
               holdfast cluster admit --node node-3 --floor-from-clock --wait 5m
               holdfast cluster admit --nodes redis://a,redis://b,redis://c \\
                 --node redis://c --floor 130000 --yes

@@ -11,6 +11,9 @@ struct ClusterInit: AsyncParsableCommand {
             set up the command changes nothing, so you can use it in a start script. 'holdfast cluster up' sets up the \
             servers that it starts.
 
+            Blank servers may have lost a cluster. So the command first waits for the maximum TTL, and tokens begin \
+            above the microseconds since 2020. The clocks of this machine and the nodes must agree within 10 s.
+
             Examples:
               holdfast cluster init --nodes redis://a,redis://b,redis://c
               holdfast cluster init --nodes redis://a,redis://b,redis://c \\
@@ -38,7 +41,8 @@ struct ClusterInit: AsyncParsableCommand {
         let configuration = LockClusterConfiguration(nodes: try connection.nodeConfigurations())
         let cluster: ClusterDescriptor = try await LockCluster.initialize(
             configuration, maximumTTL: .seconds(maximumTtl.count),
-            transport: try connection.transport(to: configuration.nodes))
+            transport: try connection.transport(to: configuration.nodes), runtime: LiveRuntime()
+        ) { try? output.remark(LockCluster.waitForLostLeases($0)) }
         if maximumTtl.count != Self.usualTTL, cluster.maximumTTL != .seconds(maximumTtl.count) {
             try Output.error.line(
                 "warning: --maximum-ttl has no effect, because the cluster was set up with "

@@ -2,6 +2,7 @@ package import HoldfastLocks
 import HoldfastProcess
 package import HoldfastRedis
 import HoldfastRuntime
+import HoldfastValues
 
 /// A diagnosis as `--json` prints it.
 package struct DiagnosisReport: Encodable {
@@ -9,6 +10,7 @@ package struct DiagnosisReport: Encodable {
         var index: Int
         var name: String
         var server: String
+        var addresses: [String]
         var failure: String?
         var version: String?
         var uptimeSeconds: Double?
@@ -70,7 +72,8 @@ package struct DiagnosisReport: Encodable {
         voting = diagnosis.voting
         nodes = diagnosis.nodes.map {
             Node(
-                index: $0.index, name: NodeName.of($0.index), server: $0.server, failure: $0.failure,
+                index: $0.index, name: NodeName.of($0.index), server: $0.server, addresses: $0.addresses,
+                failure: $0.failure,
                 version: $0.version,
                 uptimeSeconds: $0.uptime?.seconds, roundTripSeconds: $0.roundTrip?.seconds,
                 clockAheadSeconds: $0.clockAhead?.seconds, votes: $0.votes, standing: $0.standing,
@@ -79,9 +82,9 @@ package struct DiagnosisReport: Encodable {
         }
         findings = diagnosis.findings.map {
             Finding(
-                check: $0.check, severity: $0.severity, node: $0.node, what: NodeName.told($0.what),
-                why: $0.why.isEmpty ? nil : NodeName.told($0.why),
-                remedy: $0.remedy.isEmpty ? nil : NodeName.told($0.remedy),
+                check: $0.check, severity: $0.severity, node: $0.node, what: $0.what,
+                why: $0.why.isEmpty ? nil : $0.why,
+                remedy: $0.remedy.isEmpty ? nil : $0.remedy,
                 command: $0.fullCommand(suffix))
         }
     }
@@ -109,6 +112,6 @@ extension StoreDiagnosis {
 extension Diagnosis.Finding {
     /// The command, told where the nodes are.
     func fullCommand(_ suffix: String) -> String? {
-        command.map { $0.hasPrefix("holdfast ") ? NodeName.told($0) + suffix : $0 }
+        command.map { $0.hasPrefix("holdfast ") ? $0 + suffix : $0 }
     }
 }

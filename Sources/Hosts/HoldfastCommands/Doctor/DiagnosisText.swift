@@ -1,6 +1,7 @@
 package import HoldfastLocks
 import HoldfastRuntime
 package import HoldfastTerminal
+import HoldfastValues
 
 /// A diagnosis as people read it: a table of the nodes, and what there is to say.
 package struct DiagnosisText {
@@ -46,7 +47,11 @@ package struct DiagnosisText {
                 "\(node.floor.map { "\($0)" } ?? "-")", state(node),
             ])
         }
+        let elsewhere = diagnosis.nodes.filter { !$0.addresses.isEmpty && $0.addresses != [$0.server] }
         return table.lines(palette)
+            + elsewhere.map {
+                "The cluster knows \(NodeName.of($0.index)) at \($0.addresses.joined(separator: ", ").visible)."
+            }
     }
 
     private func state(_ node: Diagnosis.Node) -> Table.Cell {
@@ -65,8 +70,8 @@ package struct DiagnosisText {
             }
         let severity = style(finding.severity.rawValue, palette)
         var lines = ["\(severity) \(finding.check.rawValue), \(diagnosis.sentence(finding))"]
-        if !finding.why.isEmpty { lines.append("  why: \(NodeName.told(finding.why))") }
-        if !finding.remedy.isEmpty { lines.append("  do:  \(NodeName.told(finding.remedy))") }
+        if !finding.why.isEmpty { lines.append("  why: \(finding.why)") }
+        if !finding.remedy.isEmpty { lines.append("  do:  \(finding.remedy)") }
         if let command = finding.fullCommand(suffix) { lines.append("       \(Style.bold(command, palette))") }
         return lines
     }
@@ -76,7 +81,7 @@ extension Diagnosis {
     /// The finding, with its node or the cluster in front.
     package func sentence(_ finding: Finding) -> String {
         let place: String = finding.node.map { "\(NodeName.of($0)) (\(nodes[$0].server))" } ?? "the cluster"
-        return "\(place): \(NodeName.told(finding.what))"
+        return "\(place): \(finding.what)"
     }
 }
 

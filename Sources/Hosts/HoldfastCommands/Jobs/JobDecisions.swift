@@ -121,7 +121,7 @@ struct JobDelete: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "delete", abstract: "Delete jobs with their results, and remove them from every list.",
         discussion: """
-            Jobs that depend on a deleted job stay deferred, as in RQ, unless you give --enqueue-dependents.
+            Jobs that wait for a deleted job do not run, unless it has finished or you give --enqueue-dependents.
 
             Examples:
               holdfast job delete report-2026
@@ -147,6 +147,6 @@ extension CommandFailure {
     /// The failure of one job among several. It says where to go on.
     init(_ error: JobsError, before rest: ArraySlice<JobID>) {
         let untried: String = rest.first.map { "\nNot tried: \(rest.count.counted("job")), from \($0) on." } ?? ""
-        self.init(error.sentence + untried, code: error.exitCode)
+        self.init(error.description + untried, code: error.exitCode)
     }
 }

@@ -82,7 +82,7 @@ struct WorkerCommand: AsyncParsableCommand, ProgramRunner {
             }
             try report.summary(worker.name, worker.counters)
             if let failure = worker.burstFailure {
-                throw CommandFailure("the burst ended because no job could be taken: \(failure.sentence)")
+                throw CommandFailure("the burst ended because no job could be taken: \(failure)")
             }
         }
     }

@@ -18,13 +18,13 @@ struct NodeExamination {
         let diagnosis = try await LockCluster.diagnose(
             LockClusterConfiguration(nodes: nodes), transport: transport)
         let errors: [String] = diagnosis.findings.filter { $0.severity == .error }.map {
-            $0.node == nil ? NodeName.told($0.what) : diagnosis.sentence($0)
+            $0.node == nil ? $0.what : diagnosis.sentence($0)
         }
         try require(diagnosis.reachable, missing: errors.first)
         // After a restart no node votes until the next client admits it. The diagnosis only warns of that.
         guard diagnosis.findings.contains(where: { $0.check == .quorum && $0.severity < .error }) else {
             let descriptor: Diagnosis.Finding? = diagnosis.findings.first { $0.check == .descriptor && $0.node == nil }
-            let cause: String? = diagnosis.cluster == nil ? descriptor.map { NodeName.told($0.what) } : errors.first
+            let cause: String? = diagnosis.cluster == nil ? descriptor?.what : errors.first
             let advice: String =
                 descriptor?.command != nil
                 ? "set them up with 'holdfast cluster init', or check them with" : cause.map { "\($0). See" } ?? "see"

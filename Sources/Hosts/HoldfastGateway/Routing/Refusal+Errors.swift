@@ -60,7 +60,7 @@ extension Refusal {
         case .invalid(let text): self.init(.badRequest, "invalid", text)
         case .held(_, let retryAfter, _):
             self.init(.conflict, "held", error.description, retryAfter: retryAfter ?? .seconds(1))
-        case .lost: self.init(.gone, "lost", error.sentence)
+        case .lost: self.init(.gone, "lost", error.description)
         case .unavailable:
             // Without the nodes' addresses, which are not for clients.
             self.init(.serviceUnavailable, "nodes", "no majority of lock nodes can vote", retryAfter: .seconds(1))

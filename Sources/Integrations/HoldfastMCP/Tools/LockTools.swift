@@ -125,8 +125,8 @@ struct LockTools: Sendable {
                 later, or with a larger wait_seconds.
                 """
         case .unavailable:
-            return "The lock servers do not answer, so \(name) is not yours. Try again later. (\(error.sentence))"
-        case .invalid, .lost, .cancelled: return error.sentence
+            return "The lock servers do not answer, so \(name) is not yours. Try again later. (\(error))"
+        case .invalid, .lost, .cancelled: return error.description
         }
     }
 }

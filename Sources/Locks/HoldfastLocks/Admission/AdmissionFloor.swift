@@ -1,3 +1,4 @@
+import HoldfastRedis
 import HoldfastRuntime
 
 /// The number above which a node begins to issue tokens when an operator admits it.
@@ -25,5 +26,33 @@ public enum AdmissionFloor: Sendable, Hashable {
     static func value(at time: WallTime) -> Int64? {
         let value = time.microseconds - 1_577_836_800_000_000
         return (0...maximum).contains(value) ? value : nil
+    }
+}
+
+extension RedisClient {
+    /// The server's time; nil if it tells none.
+    func time() async throws(RedisError) -> WallTime? {
+        let time: [Int64] = try await send(RedisCommand("TIME").idempotent).array?.compactMap(\.integer) ?? []
+        guard time.count == 2, (0...1 << 40).contains(time[0]), (0..<1_000_000).contains(time[1]) else { return nil }
+        return WallTime(microseconds: time[0] * 1_000_000 + time[1])
+    }
+
+    /// The number of ``AdmissionFloor/fromClock`` at this server.
+    func clockFloor(_ runtime: any Runtime) async throws(RedisError) -> Result<Int64, OperatorAdmission.Refusal> {
+        let before = runtime.wallTime
+        guard let remote = try await time() else {
+            return .failure(.init(sentence: "it does not tell its time: let its user call TIME"))
+        }
+        let after = runtime.wallTime
+        let limit: Int64 = 10_000_000
+        guard remote.microseconds >= before.microseconds - limit, remote.microseconds <= after.microseconds + limit
+        else {
+            return .failure(
+                .init(sentence: "its clock and this machine's differ by more than 10 s, so one is wrong: set it right"))
+        }
+        guard let number = AdmissionFloor.value(at: max(remote, after)) else {
+            return .failure(.init(sentence: "the clocks are not after 2020: set them right"))
+        }
+        return .success(number)
     }
 }

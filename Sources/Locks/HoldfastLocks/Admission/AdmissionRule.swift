@@ -1,3 +1,4 @@
+import HoldfastRuntime
 import HoldfastValues
 
 /// Decides whether a node may vote. The rule applies to one *incarnation* of a node: one run of its server, from a
@@ -24,8 +25,10 @@ enum AdmissionRule {
         case notice
         case succeed(Succession)
         case wait(String)
-        /// A later server has its place. Only an operator lets it return.
+        /// A later server has its place; see ``AdmissionRule/comeback(of:in:peers:)``.
         case superseded
+        /// Nothing says that this server is meant to have the place. Only an operator gives it.
+        case stranger(String)
         case foreign(String)
     }
 
@@ -43,6 +46,12 @@ enum AdmissionRule {
         var ownName = ""
         /// The operator has declared that no replica ever replaces the server.
         var neverFailsOver = false
+        /// The address at which it is listed.
+        var address: String = ""
+        /// Whether another program keeps data there, and no name marks it as a lock node. Read only of a blank server.
+        var isUsedOtherwise: Bool = false
+        /// Whether the connection is so new that the address still leads to this server.
+        var isNewlyReached: Bool = false
 
         /// Whether this incarnation was admitted.
         var isAdmitted: Bool { record.admitted == runID }
@@ -66,10 +75,12 @@ enum AdmissionRule {
         var recording = 0
         /// For how long none of the witnesses has voted, because all were restarted.
         var silence = Duration.zero
+        /// The addresses that the other nodes have recorded for the node's place.
+        var addresses: [String] = []
     }
 
     static let supersededReason: String =
-        "another server has taken its place: use that one's address, or let this one return with "
+        "another server has taken its place: this one returns if the place's address keeps leading to it, or with "
         + "'holdfast cluster admit'"
 
     /// Whether a node is one of the cluster's voters. The place counts, too, because a server that is listed twice is
@@ -97,21 +108,52 @@ enum AdmissionRule {
     /// - Parameter nodes: All nodes that have answered.
     static func peers(of node: Node, among nodes: [Node], in cluster: ClusterDescriptor) -> Peers {
         let known = Membership(knownTo: nodes.map(\.record), in: cluster)
-        let witnesses = nodes.filter { other in
+        let others = nodes.filter { other in
             other.index != node.index && other.belongs(to: cluster) && !known.supersedes(other.record, at: other.index)
-                && (other.isAdmitted || seemsWhole(node) && seemsWhole(other))
         }
+        let witnesses = others.filter { $0.isAdmitted || seemsWhole(node) && seemsWhole($0) }
         // An uptime counts whole seconds, so it may be a second too long.
         let silence = witnesses.map { $0.isAdmitted ? .zero : max($0.uptime - .seconds(1), .zero) }.min()
         return Peers(
             highs: witnesses.map(\.record.high), known: known,
-            recording: witnesses.count { $0.record.members[node.index] == node.identity }, silence: silence ?? .zero)
+            recording: witnesses.count { $0.record.members[node.index] == node.identity }, silence: silence ?? .zero,
+            addresses: Set(others.flatMap { $0.record.addresses[node.index] }).sorted())
     }
 
     /// A server that has restarted with old data may have lost its own last identity. Its lineage shows that.
     static func isSuperseded(_ node: Node, known: Membership) -> Bool {
         guard node.record.hasLineage, known.supersedes(node.record, at: node.index) else { return false }
         return node.isAdmitted || isWhole(node) || node.identity.lineage != known[node.index].lineage
+    }
+
+    /// The next step with which a superseded server gets its place back; nil for none. Its place's address must have
+    /// led to it for twice as long as a successor waits. So two servers behind one name, as while a change of DNS
+    /// spreads, each vote for some of the time.
+    static func comeback(of node: Node, in cluster: ClusterDescriptor, peers: Peers) -> Succession? {
+        guard node.isNewlyReached, peers.addresses.contains(node.address),
+            peers.highs.count >= Quorum(nodes: cluster.nodes).majority
+        else { return nil }
+        guard let lapse = node.record.lapse, lapse.runID == node.runID else { return .awaitReturn }
+        return node.uptime - lapse.since > neededMemory(in: cluster) * 2 ? .claim : nil
+    }
+
+    /// The identity with which a node that the rule admits votes.
+    static func nextIdentity(of node: Node, runtime: any Runtime) -> ServerID {
+        isWhole(node) && !node.isAdmitted ? ServerID(restarting: node.identity, runtime: runtime) : node.identity
+    }
+
+    /// Why a server without the cluster's record must not have the place; nil if it may.
+    private static func doubt(about node: Node, peers: Peers) -> String? {
+        let isAtHome = peers.addresses.contains(node.address)
+        guard !node.record.hasLineage, !isAtHome || node.isUsedOtherwise else { return nil }
+        let name = NodeName.of(node.index)
+        let recorded =
+            peers.addresses.isEmpty
+            ? "no node that answers has the address of \(name)"
+            : "\(name) is at \(peers.addresses.joined(separator: ", "))"
+        return
+            (isAtHome ? "it has another program's keys, and not the cluster's record" : "it is blank, and \(recorded)")
+            + ": correct the address, or give this server the place with 'holdfast cluster admit --node \(name)'"
     }
 
     /// Whether this incarnation has claimed the latest identity of its place.
@@ -145,7 +187,8 @@ enum AdmissionRule {
             }
             if descriptor != cluster { return .foreign("it was initialised for \(descriptor.nodes) nodes") }
             if !node.isAtItsPlace {
-                return .foreign("it is node \(record.index ?? -1) of the cluster, but listed as node \(node.index)")
+                return .foreign(
+                    "it is \(NodeName.of(record.index)) of the cluster, but listed as \(NodeName.of(node.index))")
             }
         }
         if isSuperseded(node, known: peers.known) { return .superseded }
@@ -153,6 +196,7 @@ enum AdmissionRule {
         if record.invitations.contains(Invitation(to: cluster, place: node.index, runID: node.runID)) {
             return .wait("a move is adding it: if 'holdfast cluster move' was interrupted, run it again")
         }
+        if let doubt = doubt(about: node, peers: peers) { return .stranger(doubt) }
         let majority = Quorum(nodes: cluster.nodes).majority
         // Its own mark counts, too, because a counter may have been evicted unnoticed.
         let floor = peers.highs.count >= majority ? max(peers.highs.max() ?? 0, record.high) : nil
@@ -160,7 +204,7 @@ enum AdmissionRule {
         // the other nodes do not know, because its successor might choose a lower one.
         if isWhole(node), record.claim?.isRecorded != false { return .admit(floor: floor ?? record.high) }
         // This incarnation was initialised, and has never voted, so it has forgotten nothing.
-        if record.admitted == nil, record.prepared == node.runID { return .admit(floor: floor ?? 0) }
+        if record.admitted == nil, record.prepared == node.runID { return .admit(floor: floor ?? record.high) }
         guard let remembers = memory(of: node) else { return .notice }
         if floor != nil {
             guard hasClaimed(node, known: peers.known) else { return .succeed(.claim) }

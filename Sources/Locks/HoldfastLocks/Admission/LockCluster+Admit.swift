@@ -12,7 +12,8 @@ extension LockCluster {
     /// nodes that answer. If its record was lost, it is copied from another node. When a majority votes again, clients
     /// admit the other nodes by themselves.
     ///
-    /// It also gives a superseded server its place back, which supersedes the server that has had it meanwhile.
+    /// It also gives the place to a new server at another address, or back to a superseded one. That supersedes the
+    /// server that has had it until then.
     ///
     /// Repeating the call does no harm, and neither do two calls at once, because a floor never sinks. If the node
     /// votes already, the call only raises its floor, and only if a floor is given.
@@ -26,7 +27,7 @@ extension LockCluster {
     ) async throws(AdmissionError) -> NodeAdmission {
         do { try configuration.validate() } catch { throw .invalid("\(error)") }
         guard configuration.nodes.indices.contains(node) else {
-            throw .invalid("there is no node \(node): \(configuration.nodes.count) are listed, from 0")
+            throw .invalid("no node has the index \(node): \(configuration.nodes.count) are listed, from 0")
         }
         if case .atLeast(let number) = floor, !(0...AdmissionFloor.maximum).contains(number) {
             throw .invalid("a floor of \(number) is not between 0 and 2^52")
@@ -84,7 +85,7 @@ private struct OperatorAdmitter: Sendable {
         guard var node = nodes.first(where: { $0.index == index }) else { return .changed }
         if let retirement = node.record.retirement { throw refused(retirement.advice) }
         if let twin = nodes.first(where: { $0.runID == node.runID && $0.index != index }) {
-            throw refused("it is the same server as node \(twin.index): every node must be a server of its own")
+            throw refused("it is the same server as \(NodeName.of(twin.index)): every node must be a server of its own")
         }
         let cluster: ClusterDescriptor
         switch OperatorAdmission.descriptor(in: nodes.map { ($0.index, $0.record) }, listed: clients.all.count) {
@@ -97,6 +98,11 @@ private struct OperatorAdmitter: Sendable {
             node, cluster: cluster,
             highs: nodes.filter { $0.record.descriptor == cluster }.map { max($0.record.high, $0.record.floor) },
             peers: peers, floor: try await floorNumber())
+        if node.record.claim?.runID == node.runID, !peers.addresses.contains(node.address) {
+            for other in nodes where other.index != index && other.belongs(to: cluster) {
+                _ = try? await clients.all[other.index].pipeline(other.record.addresses.replacement(by: node, keys))
+            }
+        }
         switch verdict {
         case .refused(let sentence): throw refused(sentence)
         case .notice:
@@ -140,7 +146,7 @@ private struct OperatorAdmitter: Sendable {
         peers.highs.append(admittedFloor)
         switch AdmissionRule.judge(node, cluster: cluster, peers: peers) {
         case .voting, .admit: return true
-        case .notice, .succeed, .wait, .superseded, .foreign: return false
+        case .notice, .succeed, .wait, .superseded, .stranger, .foreign: return false
         }
     }
 
@@ -160,7 +166,9 @@ private struct OperatorAdmitter: Sendable {
         try await ask { client throws(RedisError) in
             try await client.run(
                 LockScripts.admit, keys: [keys.node],
-                arguments: LockScripts.admitArguments(node, cluster, floor: floor, known: known), idempotent: true)
+                arguments: LockScripts.admitArguments(
+                    node, cluster, floor: floor, known: known,
+                    identity: AdmissionRule.nextIdentity(of: node, runtime: runtime)), idempotent: true)
         }.integer == 1
     }
 
@@ -178,7 +186,7 @@ private struct OperatorAdmitter: Sendable {
             var node = AdmissionRule.Node(
                 record: record, index: index, runID: fresh.runID,
                 uptime: fresh.uptime - began.duration(to: runtime.now), syncsEveryWrite: false,
-                neverFailsOver: client.configuration.neverFailsOver)
+                neverFailsOver: client.configuration.neverFailsOver, address: "\(client.configuration.address)")
             if !node.isAdmitted {
                 node.syncsEveryWrite = await client.syncsEveryWrite()
                 node.ownName = await client.ownName()
@@ -194,26 +202,10 @@ private struct OperatorAdmitter: Sendable {
         case .fromOtherNodes: return nil
         case .atLeast(let number): return number
         case .fromClock:
-            let before = runtime.wallTime
-            let reply = try await ask { client throws(RedisError) in
-                try await client.send(RedisCommand("TIME").idempotent)
+            switch try await ask({ client throws(RedisError) in try await client.clockFloor(runtime) }) {
+            case .success(let number): return number
+            case .failure(let refusal): throw refused(refusal.sentence + ", or give a number as the floor")
             }
-            let after = runtime.wallTime
-            guard let parts = reply.array, parts.count == 2, let seconds = parts[0].integer,
-                let microseconds = parts[1].integer, (0...1 << 40).contains(seconds)
-            else { throw refused("it does not tell its time: give a number as the floor") }
-            let remote = WallTime(microseconds: seconds * 1_000_000 + microseconds)
-            let limit: Int64 = 10_000_000
-            guard remote.microseconds >= before.microseconds - limit, remote.microseconds <= after.microseconds + limit
-            else {
-                throw refused(
-                    "its clock and this machine's differ by more than 10 s, so one is wrong: set it right, or give a "
-                        + "number as the floor")
-            }
-            guard let number = AdmissionFloor.value(at: max(remote, after)) else {
-                throw refused("the clocks are not after 2020: set them right, or give a number as the floor")
-            }
-            return number
         }
     }
 

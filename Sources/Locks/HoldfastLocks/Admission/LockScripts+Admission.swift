@@ -5,7 +5,7 @@ import HoldfastRuntime
 extension LockScripts {
     static let admission = [prepare, notice, migrate, distrust, admit]
 
-    enum Prepare: String, ScriptParameter { case run, cluster, nodes, index, maximumTTL }
+    enum Prepare: String, ScriptParameter { case run, cluster, nodes, index, maximumTTL, floor }
 
     static let prepare = RedisScript(
         name: "prepare", names: names(with: Prepare.self) + keysOfNode,
@@ -13,7 +13,7 @@ extension LockScripts {
             The first phase of initialising a blank cluster: writes the descriptor, without the right to vote.
 
             KEYS: node.
-            ARGV: run id, cluster id, number of nodes, index, maximum TTL in ms.
+            ARGV: run id, cluster id, number of nodes, index, maximum TTL in ms, the first floor.
             Returns: 1 written, or written before by this cluster's init in this incarnation; 0 the node has a record.
             Atomic: two initialisers cannot both find the node blank.
             """,
@@ -27,8 +27,8 @@ extension LockScripts {
         end
         redis.call('HSET', $key.node, $nodeField.cluster, $arg.cluster, $nodeField.nodes, $arg.nodes, $
           $nodeField.index, $arg.index,
-            $nodeField.maximumTTL, $arg.maximumTTL, $nodeField.prepared, $arg.run)
-        redis.call('DEL', $key.members)
+            $nodeField.maximumTTL, $arg.maximumTTL, $nodeField.prepared, $arg.run, $nodeField.firstFloor, $arg.floor)
+        redis.call('DEL', $key.members, $key.addresses)
         return 1
         """)
 
@@ -108,7 +108,8 @@ extension LockScripts {
             ARGV: run id, cluster id, number of nodes, index, maximum TTL in ms, floor, 1 if every write is synced else
             0, the uptime in s at which the node was noticed to have forgotten or '' if it was not, the server's own
             name or '', the run id of the former incarnation if the data are known to be complete or else '', the
-            membership that the client has read, and that membership with what the other nodes know.
+            membership that the client has read, and that membership with what the other nodes know and the server's
+            identity from now on.
             Returns: 1 admitted; 0 the record belongs to another cluster, another size or another index, or the server
             has been restarted, flushed or given another membership since it was judged.
             Atomic: floor and admission appear together. The floor never sinks, so two admissions at once do no harm.
@@ -149,13 +150,16 @@ extension LockScripts {
         """)
 
     /// The arguments of ``admit`` for a node that was judged.
-    /// - Parameter known: The latest servers that the other nodes know.
+    /// - Parameters:
+    ///   - known: The latest servers that the other nodes know.
+    ///   - identity: The server's identity from now on, if it changes.
     static func admitArguments(
-        _ node: AdmissionRule.Node, _ cluster: ClusterDescriptor, floor: Int64, known: Membership = Membership()
+        _ node: AdmissionRule.Node, _ cluster: ClusterDescriptor, floor: Int64, known: Membership = Membership(),
+        identity: ServerID? = nil
     ) -> [RedisArgument] {
         var members = node.record.members
         members.merge(known)
-        members[node.index] = node.identity
+        members[node.index] = identity ?? node.identity
         let forgotSince = node.record.lapse.map { "\($0.since.components.seconds)" } ?? ""
         return Admit.arguments {
             switch $0 {

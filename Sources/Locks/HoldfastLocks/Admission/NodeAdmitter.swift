@@ -60,7 +60,7 @@ final class NodeAdmitter: Admitter {
         var memory: String?
     }
 
-    /// - Returns: Whether it has taken a step towards the wait of a node.
+    /// - Returns: Whether it has changed a node, so that all must be read again.
     private func checkNodes() async -> Bool {
         var checked = await readNodes()
         for one in checked {
@@ -71,14 +71,18 @@ final class NodeAdmitter: Admitter {
         for place in checked.indices where checked[place].node.isUndecided && !checked[place].facts.isAdmitted {
             checked[place].facts.syncsEveryWrite = await checked[place].node.client.syncsEveryWrite()
             checked[place].facts.ownName = await checked[place].node.client.ownName()
+            if !checked[place].facts.record.hasLineage {
+                checked[place].facts.isUsedOtherwise = await checked[place].node.client.isUsedOtherwise(keys)
+            }
         }
         let all = checked.map(\.facts)
+        if await Gossip(clients: nodes.map(\.client), keys: keys).spread(among: all, in: cluster) { return true }
         let known = Membership(knownTo: all.map(\.record), in: cluster)
         var hasChangedNode = false
         for one in checked where one.node.isUndecided || known.supersedes(one.facts.record, at: one.facts.index) {
             // A server that is listed twice, under two names, would vote twice.
             if let twin = all.first(where: { $0.runID == one.facts.runID && $0.index != one.facts.index }) {
-                settle(one, .foreign("it is the same server as node \(twin.index)"))
+                settle(one, .foreign("it is the same server as \(NodeName.of(twin.index))"))
                 continue
             }
             if await mayForget(one, cluster) { continue }
@@ -100,6 +104,8 @@ final class NodeAdmitter: Admitter {
                 _ = try? await client.send(RedisCommand("HDEL", keys.node, "durable").idempotent)
             }
         }
+        // Without its vote it has nothing left to lose.
+        if hazard == nil, !checked.facts.isAdmitted { evicting.withLock { $0[index] = nil } }
         guard checked.facts.isAdmitted, evicting.withLock({ $0[index] }) == runID else { return hazard != nil }
         // Checked once more after its policy was corrected, because it may have evicted keys until then.
         let reply = try? await client.run(
@@ -108,25 +114,41 @@ final class NodeAdmitter: Admitter {
         return hazard != nil || reply?.integer != 0
     }
 
-    /// - Returns: Whether it has taken a step towards the node's wait.
+    /// - Returns: Whether it has changed a node.
     private func judge(
         _ checked: CheckedNode, _ cluster: ClusterDescriptor, among all: [AdmissionRule.Node]
     ) async -> Bool {
         let client = checked.node.client
         let peers = AdmissionRule.peers(of: checked.facts, among: all, in: cluster)
-        let voting = LockNode.Standing.voting(
-            VoterView.Voter(runID: checked.facts.runID, identity: checked.facts.identity, cluster: cluster.id))
+        func perform(_ step: Succession) async -> Bool {
+            await change(checked, by: "members") { () throws(RedisError) in
+                try await step.perform(
+                    for: checked.facts, among: all, in: cluster, clients: nodes.map(\.client), keys: keys,
+                    runtime: runtime)
+            }
+        }
         switch AdmissionRule.judge(checked.facts, cluster: cluster, peers: peers) {
         case .voting:
             if checked.facts.record.format < StoredFormat.current {
                 // The node votes without its number too, and the next client tries again.
                 _ = try? await client.run(LockScripts.migrate, keys: [keys.node], idempotent: true)
             }
-            settle(checked, voting)
+            settle(
+                checked,
+                .voting(
+                    VoterView.Voter(runID: checked.facts.runID, identity: checked.facts.identity, cluster: cluster.id)))
+        case .stranger(let reason):
+            if !peers.addresses.isEmpty, checked.node.current != .waiting(reason) {
+                logger.error("a lock node is not used", metadata: ["node": "\(client.server)", "why": "\(reason)"])
+            }
+            settle(checked, .waiting(reason))
         case .foreign(let reason): settle(checked, .foreign(reason))
         case .wait(let reason): settle(checked, .waiting(reason))
         case .superseded:
             settle(checked, .superseded)
+            if let step = AdmissionRule.comeback(of: checked.facts, in: cluster, peers: peers), await perform(step) {
+                return true
+            }
             await superseded.leave(checked.node, runID: checked.facts.runID, among: nodes)
         case .notice:
             settle(checked, .waiting("it is blank: it may have forgotten leases and tokens"))
@@ -135,20 +157,18 @@ final class NodeAdmitter: Admitter {
             }
         case .succeed(let step):
             settle(checked, .waiting("it may have forgotten leases: the other nodes record that it has its place"))
-            return await change(checked, by: "members") { () throws(RedisError) in
-                try await step.perform(
-                    for: checked.facts, among: all, in: cluster, clients: nodes.map(\.client), keys: keys,
-                    runtime: runtime)
-            }
+            return await perform(step)
         case .admit(let floor):
-            let arguments = LockScripts.admitArguments(checked.facts, cluster, floor: floor, known: peers.known)
+            let arguments = LockScripts.admitArguments(
+                checked.facts, cluster, floor: floor, known: peers.known,
+                identity: AdmissionRule.nextIdentity(of: checked.facts, runtime: runtime))
             let isAdmitted = await change(checked, by: LockScripts.admit.name) { () throws(RedisError) in
                 try await client.run(LockScripts.admit, keys: [keys.node], arguments: arguments).integer == 1
             }
             if isAdmitted {
                 logger.info("admitted a lock node", metadata: ["node": "\(client.server)", "floor": "\(floor)"])
-                settle(checked, voting)
             }
+            return isAdmitted
         }
         return false
     }
@@ -210,7 +230,9 @@ final class NodeAdmitter: Admitter {
                         record: record, index: node.index, runID: fresh.runID,
                         // The uptime before the question was sent, so that it is never too long.
                         uptime: fresh.uptime - began.duration(to: runtime.now), syncsEveryWrite: false,
-                        neverFailsOver: node.client.configuration.neverFailsOver)
+                        neverFailsOver: node.client.configuration.neverFailsOver,
+                        address: "\(node.client.configuration.address)",
+                        isNewlyReached: fresh.uptime - info.uptime <= .seconds(2))
                     return CheckedNode(node: node, facts: facts, memory: texts[1])
                 }
             }
@@ -246,8 +268,9 @@ final class NodeAdmitter: Admitter {
             "only \(placed) of the \(majority) needed nodes show a cluster's record: "
                 + "'holdfast cluster doctor' says what to do"
         case let other?:
-            "it was initialised as node \(node.record.index ?? -1) of \(other.nodes), "
-                + "but is listed as node \(node.index) of \(nodes.count): list all its cluster's nodes, in their order"
+            "it was initialised as \(NodeName.of(node.record.index)) of \(other.nodes), "
+                + "but is listed as \(NodeName.of(node.index)) of \(nodes.count): "
+                + "list all its cluster's nodes, in their order"
         }
     }
 }

@@ -4,7 +4,7 @@ import HoldfastRedis
 struct NodeRecord: Sendable {
     private static let fields: [NodeField] = [
         .cluster, .nodes, .index, .maximumTTL, .vote, .prepared, .durable, .blankRun, .blankSince, .server, .retired,
-        .advice, .lastVoter, .claim, .recorded, .successor, .invitations, .format,
+        .advice, .lastVoter, .claim, .recorded, .successor, .invitations, .format, .firstFloor,
     ]
 
     var format = StoredFormat.unnumbered
@@ -44,6 +44,7 @@ struct NodeRecord: Sendable {
     /// The ``Membership`` as it is stored.
     var membersText = ""
     var secondServer: SecondServer?
+    var addresses: Addresses = Addresses()
 
     /// A client's report that it still reaches a superseded server.
     struct SecondServer: Sendable, Hashable {
@@ -67,7 +68,7 @@ struct NodeRecord: Sendable {
         [
             RedisCommand("MGET", keys.members, keys.secondServer),
             RedisCommand("HMGET", arguments: [keys.node] + fields.map { RedisArgument($0.rawValue) }),
-            RedisCommand("GET", keys.members),
+            RedisCommand("GET", keys.members), RedisCommand("SMEMBERS", keys.addresses),
         ]
     }
 
@@ -87,6 +88,7 @@ struct NodeRecord: Sendable {
         }
         self = record
         membersText = others[0].text ?? ""
+        addresses = Addresses(entries: try results[3].get().array?.compactMap(\.text) ?? [])
         let report = others[1].text?.split(separator: " ", maxSplits: 1) ?? []
         if report.count == 2, let place = Int(report[0]) {
             secondServer = SecondServer(place: place, address: String(report[1]))
@@ -116,6 +118,7 @@ struct NodeRecord: Sendable {
         invitations = (values[.invitations]?.text ?? "").split(separator: " ").map { Invitation(text: String($0)) }
         claim = values[.claim]?.text.map { ($0, values[.recorded]?.integer == 1) }
         isDamaged = descriptor == nil && values[.cluster]?.isNull == false
+        high = values[.firstFloor]?.integer ?? 0
         guard let text = values[.vote]?.text else { return }
         guard let vote = Vote(text) else {
             isDamaged = true

@@ -22,8 +22,12 @@ enum OperatorAdmission {
         floor: Int64?
     ) -> Verdict {
         let lowest = max(floor ?? 0, highs.max() ?? 0)
+        var peers = peers
+        // The operator vouches for the server at this address.
+        peers.addresses = [node.address]
         switch AdmissionRule.judge(node, cluster: cluster, peers: peers) {
-        case .foreign(let reason): return .refused("\(reason); list the nodes as they were initialised")
+        case .foreign(let reason), .stranger(let reason):
+            return .refused("\(reason); list the nodes as they were initialised")
         case .voting: return .admit(floor: floor == nil ? 0 : lowest)
         case .admit(let ordinary): return .admit(floor: max(ordinary, lowest))
         case .notice: return .notice

@@ -39,6 +39,14 @@ extension RedisClient {
         return name
     }
 
+    /// Whether the server seems to be another program's: it has a key without the prefix, and no lock node's name.
+    func isUsedOtherwise(_ keys: LockKeys) async -> Bool {
+        guard await ownName().isEmpty, let key = try? await send(RedisCommand("RANDOMKEY").idempotent).bytes else {
+            return false
+        }
+        return !key.starts(with: keys.prefix.utf8)
+    }
+
     /// Why the server may forget counters or leases while it runs; nil if it does not.
     /// - Parameter memory: The reply to `INFO memory`, if the caller has it.
     func evictionHazard(memory: String? = nil) async -> EvictionHazard? {

@@ -19,6 +19,8 @@ extension LockScripts {
         \(checkVoter)
         if redis.call('EXISTS', $key.lock) == 1 then return {$reply.refused, 0} end
         local raised = math.max(floor, tonumber(redis.call('GET', $key.counter) or 0), tonumber($arg.level))
+        -- A node without memory allows the HSET only after another write.
+        redis.call('DEL', $key.lock)
         \(raiseFloor)
         redis.call('DEL', $key.counter)
         return {$reply.done, raised}
@@ -38,6 +40,8 @@ extension LockScripts {
         """
         \(checkVoter)
         local raised = math.max(floor, tonumber($arg.level))
+        -- A node without memory allows the HSET only after another write.
+        redis.call('PERSIST', $nodeKey)
         \(raiseFloor)
         return {$reply.done, raised}
         """)
@@ -70,7 +74,11 @@ extension LockScripts {
                 seen = seen + 1
                 if limit > 0 and redis.call('OBJECT', 'REFCOUNT', key) ~= 1 then
                     unwatched = unwatched + 1
-                    if $arg.rewrites == '1' then redis.call('SETRANGE', key, 0, redis.call('GET', key)) end
+                    if $arg.rewrites == '1' then
+                        -- A node without memory allows the SETRANGE only after another write.
+                        redis.call('PERSIST', key)
+                        redis.call('SETRANGE', key, 0, redis.call('GET', key))
+                    end
                 elseif redis.call('OBJECT', 'IDLETIME', key) < limit then
                     used = used + 1
                 else

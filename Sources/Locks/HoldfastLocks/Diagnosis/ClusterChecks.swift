@@ -40,7 +40,7 @@ struct ClusterChecks {
         let twins = groups.values.filter { $0.count > 1 }.sorted { $0[0].index < $1[0].index }
         if twins.isEmpty { return findings.ok(.identity, "every listed node is a server of its own") }
         for group in twins {
-            let names = group.map { "node \($0.index)" }.joined(separator: " and ")
+            let names = group.map { "\(NodeName.of($0.index))" }.joined(separator: " and ")
             findings.add(
                 .error, .identity, "\(names) are the same server",
                 why: "a majority could then consist of too few servers",
@@ -54,7 +54,8 @@ struct ClusterChecks {
         for report in reports where verdicts.indices.contains(report.place) && verdicts[report.place] != .superseded {
             findings.add(
                 .error, .identity,
-                "node \(report.place) has two servers: clients still reach the superseded one at \(report.address)",
+                "\(NodeName.of(report.place)) has two servers: clients still reach the superseded one at "
+                    + "\(report.address)",
                 why: "its votes no longer count, so these clients tolerate fewer failures",
                 remedy: "Restart them with the address of the new server, and stop the old one.")
         }
@@ -82,7 +83,7 @@ struct ClusterChecks {
             }
             let claims = facts.compactMap { facts in
                 facts.record?.descriptor.map { own in
-                    "node \(facts.index) is node \(facts.record?.index ?? -1) of \(own.nodes) of \(own.id)"
+                    "\(NodeName.of(facts.index)) is \(NodeName.of(facts.record?.index)) of \(own.nodes) of \(own.id)"
                 }
             }
             if !claims.isEmpty {
@@ -106,9 +107,8 @@ struct ClusterChecks {
             return findings.add(
                 .error, .descriptor, "no node shows the record of a cluster of \(facts.count)",
                 why: "blank servers must be initialised before they can grant locks",
-                remedy: "If these servers were never used, initialise them. If they were used, their data are lost: "
-                    + "initialise them, and before any client starts, raise the floor of a majority of the nodes with "
-                    + "'holdfast cluster admit --node N --floor-from-clock'. Otherwise tokens are issued twice.",
+                remedy: "Initialise them. If they have lost a cluster, stop its other servers first, and restart "
+                    + "its clients afterwards.",
                 command: "holdfast cluster init")
         }
         let shown = facts.count { $0.record?.descriptor == cluster && $0.record?.index == $0.index }
@@ -162,7 +162,7 @@ struct ClusterChecks {
         let missing = max(majority - voting - soon, majority - shown)
         let candidates = facts.indices.filter { place in
             switch verdicts[place] {
-            case .wait?, .notice?, .succeed?, .superseded?: true
+            case .wait?, .notice?, .succeed?, .superseded?, .stranger?: true
             default: false
             }
         }.sorted { (waits[$0] ?? .zero, $0) < (waits[$1] ?? .zero, $1) }
@@ -174,14 +174,15 @@ struct ClusterChecks {
         let away = facts.count - answering
         for place in candidates.prefix(missing) {
             // The wait of a node whose loss is noticed only now has not begun yet.
-            let rest = [.notice, .superseded].contains(verdicts[place]) ? cluster.map(AdmissionRule.neededMemory) : nil
+            let rest = verdicts[place]?.isBeforeWait == true ? cluster.map(AdmissionRule.neededMemory) : nil
             let wait = (waits[place] ?? rest).map { " --wait \($0.roundedUpSeconds + 1)s" } ?? ""
             findings.add(
                 .error, .quorum, what + ": too few are left to admit the others by themselves",
                 why: "no lock can be acquired or renewed",
                 remedy: (away > 0 ? "First bring back the \(away) that do not answer, if they have their data. " : "")
-                    + "Admit node \(place) with a floor above every token that was ever issued, such as the clock's.",
-                command: "holdfast cluster admit --node \(place) --floor-from-clock\(wait)")
+                    + "Admit \(NodeName.of(place)) with a floor above every token that was ever issued, "
+                    + "such as the clock's.",
+                command: "holdfast cluster admit --node \(NodeName.of(place)) --floor-from-clock\(wait)")
         }
     }
 
@@ -198,7 +199,8 @@ struct ClusterChecks {
         if certain > .seconds(1) {
             findings.add(
                 .warning, .clocks,
-                "the clock of node \(latest.0) is \(spread.milliseconds) ms ahead of node \(earliest.0)'s",
+                "the clock of \(NodeName.of(latest.0)) is \(spread.milliseconds) ms ahead of "
+                    + "\(NodeName.of(earliest.0))'s",
                 why: "locks need no common time, but a clock that is corrected in a step ends leases early, and a "
                     + "floor from a clock that is behind may be too low",
                 remedy: "Run NTP on every machine (chronyc tracking shows its state).")
@@ -216,5 +218,14 @@ struct ClusterChecks {
                 ? "all voting nodes have the floor \(high)"
                 : "floors from \(low) to \(high): a new name takes a second round until 'holdfast locks forget' makes "
                     + "them equal")
+    }
+}
+
+extension AdmissionRule.Verdict {
+    fileprivate var isBeforeWait: Bool {
+        switch self {
+        case .notice, .superseded, .stranger: true
+        case .voting, .admit, .succeed, .wait, .foreign: false
+        }
     }
 }

@@ -29,6 +29,8 @@ extension Diagnosis {
         public var index: Int
         /// `host:port` or a socket's path.
         public var server: String
+        /// The addresses that the cluster has recorded for this place.
+        public var addresses: [String] = []
         /// Why the node could not be examined; nil if it answered as a Redis server.
         public var failure: String?
         public var version: String?

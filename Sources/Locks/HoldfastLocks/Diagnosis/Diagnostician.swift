@@ -41,6 +41,8 @@ struct Diagnostician {
         let facts = facts[place]
         var node = Diagnosis.Node(index: facts.index, server: facts.configuration.address.description)
         node.failure = facts.isPresent ? nil : (facts.failure ?? facts.interruption)?.message
+        let members = self.facts.compactMap(\.record).filter { $0.descriptor != nil && $0.descriptor == shownCluster }
+        node.addresses = Set(members.flatMap { $0.addresses[place] }).sorted()
         node.version = facts.version
         node.uptime = facts.server.map { max($0.uptime, .zero) }
         node.roundTrip = facts.roundTrips.min()
@@ -59,7 +61,7 @@ struct Diagnostician {
             case .notice?: "it is blank, and no client has noticed it yet"
             case .succeed?: "it may have forgotten leases, and no client has begun its wait yet"
             case .superseded?: AdmissionRule.supersededReason
-            case .wait(let reason)?, .foreign(let reason)?: reason
+            case .wait(let reason)?, .stranger(let reason)?, .foreign(let reason)?: reason
             }
         return node
     }

@@ -30,6 +30,7 @@ extension LockScripts {
         try('GET', $key.counter) try('SET', $key.counter, '1') try('INCRBY', $key.counter, '2') try('DEL', $key.counter)
         try('HGET', $key.node, 'f') try('HMGET', $key.node, 'f') try('HSET', $key.node, 'f', 'v') try('DEL', $key.node)
         try('MGET', $key.node) try('HEXISTS', $key.node, 'f')
+        try('SMEMBERS', $key.node) try('SADD', $key.node, 'v')
         try('PUBLISH', $arg.channel, '') try('INFO', 'server')
         return denied
         """)

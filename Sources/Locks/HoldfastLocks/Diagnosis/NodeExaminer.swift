@@ -49,6 +49,7 @@ struct NodeExaminer: Sendable {
             facts.evictionHazard = await client.evictionHazard()
             facts.syncsEveryWrite = await client.syncsEveryWrite()
             facts.ownName = await client.ownName()
+            facts.isUsedOtherwise = await client.isUsedOtherwise(keys)
             try await tryScripts(&facts)
             if facts.scriptFailure == nil { try await count(&facts) }
             try await readClock(&facts)

@@ -45,6 +45,7 @@ struct NodeFacts: Sendable {
     var evictionHazard: EvictionHazard?
     var syncsEveryWrite = false
     var ownName = ""
+    var isUsedOtherwise: Bool = false
     var census: Census?
     /// The commands that the scripts need and this user may not call.
     var denied: [String] = []
@@ -67,7 +68,8 @@ struct NodeFacts: Sendable {
         guard let record, let server, !isRecordDamaged else { return nil }
         return AdmissionRule.Node(
             record: record, index: index, runID: server.runID, uptime: server.uptime, syncsEveryWrite: syncsEveryWrite,
-            ownName: ownName, neverFailsOver: configuration.neverFailsOver)
+            ownName: ownName, neverFailsOver: configuration.neverFailsOver, address: "\(configuration.address)",
+            isUsedOtherwise: isUsedOtherwise)
     }
 
     func number(_ field: String) -> Int64? { info[field].flatMap { Int64($0) } }

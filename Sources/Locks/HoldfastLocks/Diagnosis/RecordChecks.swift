@@ -74,7 +74,8 @@ struct RecordChecks {
                 why: "two majorities of different clusters need not share a node", remedy: list)
         } else if record.index != facts.index {
             findings.add(
-                .error, .record, "it is node \(record.index ?? -1) of the cluster, but listed as node \(facts.index)",
+                .error, .record,
+                "it is \(NodeName.of(record.index)) of the cluster, but listed as \(NodeName.of(facts.index))",
                 why: "a node that is listed at another place could be counted twice", remedy: list)
         } else if own.maximumTTL != cluster.maximumTTL {
             findings.add(
@@ -89,9 +90,10 @@ struct RecordChecks {
                 .error, .record, "its floor \(record.floor) is above its high-water mark \(record.high)",
                 why: "the record was edited, and another node could be admitted with a floor that is too low",
                 remedy: "Raise the mark to the floor by an admission.",
-                command: "holdfast cluster admit --node \(facts.index) --floor \(record.floor)")
+                command: "holdfast cluster admit --node \(NodeName.of(facts.index)) --floor \(record.floor)")
         } else {
-            findings.ok(.record, "node \(facts.index) of \(own.nodes), floor \(record.floor), mark \(record.high)")
+            findings.ok(
+                .record, "\(NodeName.of(facts.index)) of \(own.nodes), floor \(record.floor), mark \(record.high)")
         }
     }
 
@@ -122,18 +124,28 @@ struct RecordChecks {
                 why: "it does not vote, so the cluster tolerates fewer failures", remedy: "Nothing, if clients run.")
         case .superseded:
             findings.add(
-                .error, .identity, "node \(facts.index) has two servers, and another one has superseded this one",
+                .error, .identity,
+                "\(NodeName.of(facts.index)) has two servers, and another one has superseded this one",
                 why: "its votes no longer count, so clients that reach it tolerate fewer failures",
                 remedy: "Give all clients the address of the other server, and stop this one. If the other one is "
                     + "gone, admit this one again.",
-                command: "holdfast cluster admit --node \(facts.index) --wait "
-                    + "\(AdmissionRule.neededMemory(in: cluster).roundedUpSeconds + 2)s")
+                command: admitting(in: cluster))
+        case .stranger(let reason):
+            findings.add(
+                .error, .identity, reason, why: "it does not vote, so the cluster tolerates fewer failures",
+                remedy: "Correct the address. If this server is meant to replace the node, admit it.",
+                command: admitting(in: cluster))
         case .wait(let reason):
             let left = waits.map { ", \($0.roundedUpSeconds) s from now" } ?? ""
             findings.add(
                 .warning, .admission, reason + left, why: "it does not vote, so the cluster tolerates fewer failures",
                 remedy: waits == nil ? "See the finding about the cluster's quorum." : "Wait.")
         }
+    }
+
+    private func admitting(in cluster: ClusterDescriptor) -> String {
+        "holdfast cluster admit --node \(NodeName.of(facts.index)) --wait "
+            + "\(AdmissionRule.neededMemory(in: cluster).roundedUpSeconds + 2)s"
     }
 
     /// How long the node must still wait; nil if it need not wait.

@@ -2,11 +2,29 @@ import HoldfastRedis
 
 /// The steps with which a server takes the place of its predecessor; see ``Succession``.
 extension LockScripts {
-    static let membership: [RedisScript] = [claimPlace, recordMember, beginWait]
+    static let membership: [RedisScript] = [awaitReturn, claimPlace, recordMember, beginWait]
 
     enum ChangeMembers: String, ScriptParameter { case run, expected, members }
 
     private static let changeNames: LuaNames = names(with: ChangeMembers.self) + keysOfNode
+
+    static let awaitReturn: RedisScript = .init(
+        name: "members.return", needsRunID: true, names: changeNames,
+        contract: """
+            Notes on a superseded server when its place's address was first seen to lead to it.
+
+            KEYS: node.
+            ARGV: run id, the membership that the client has read.
+            Returns: 1 noted; 0 the server was restarted, retired or changed since it was read, or it was noted before.
+            Atomic: the uptime is that of the server that keeps the note.
+            """,
+        """
+        \(checkUnchanged)
+        if redis.call('HGET', $key.node, $nodeField.blankRun) == $arg.run then return 0 end
+        redis.call('HSET', $key.node, $nodeField.blankRun, $arg.run,
+            $nodeField.blankSince, string.match(server, 'uptime_in_seconds:(%d+)'))
+        return 1
+        """)
 
     enum ClaimPlace: String, ScriptParameter { case run, expected, members, isSuperseded }
 
@@ -38,10 +56,10 @@ extension LockScripts {
     static let recordMember: RedisScript = .init(
         name: "members.record", needsRunID: true, names: changeNames,
         contract: """
-            Records the identity of another place's server.
+            Records the identities of other places' servers.
 
             KEYS: node.
-            ARGV: run id, the membership that the client has read, the membership with that identity.
+            ARGV: run id, the membership that the client has read, the membership with these identities.
             Returns: 1 recorded; 0 the node was restarted, retired or changed since it was read.
             Atomic: afterwards the node grants and renews nothing for a view with an earlier server of that place.
             """,

@@ -3,7 +3,8 @@ import HoldfastRuntime
 /// The identity of a server in one place of a lock cluster. A server supersedes those of its place with lower ones.
 ///
 /// It is a text of decimal digits, so that scripts can compare it: a generation, a random number that orders the
-/// servers of one generation, and a lineage. A server that restarts with its data keeps its lineage.
+/// servers of one generation, and a lineage. A server that restarts with its data keeps its lineage,
+/// and its generation too if the data are complete.
 struct ServerID: Sendable, Hashable, Comparable {
     private static let generationDigits = 8
     private static let randomDigits = 12
@@ -26,13 +27,24 @@ struct ServerID: Sendable, Hashable, Comparable {
     /// A new identity above `latest`.
     /// - Parameter former: The identity in the server's own data; nil if the server is blank.
     init(after latest: ServerID, former: ServerID?, runtime: any Runtime) {
-        func digits(_ number: UInt64, count: Int) -> String {
-            String((String(repeating: "0", count: count) + String(number)).suffix(count))
-        }
         let generation = (UInt64(latest.text.prefix(Self.generationDigits)) ?? 0) + 1
         text =
-            digits(generation, count: Self.generationDigits) + digits(runtime.randomBits(), count: Self.randomDigits)
-            + (former?.lineage ?? digits(runtime.randomBits(), count: Self.lineageDigits))
+            Self.digits(generation, count: Self.generationDigits)
+            + Self.digits(runtime.randomBits(), count: Self.randomDigits)
+            + (former?.lineage ?? Self.digits(runtime.randomBits(), count: Self.lineageDigits))
+    }
+
+    /// The identity of a server that has restarted with complete data. A copy of its disk gets another one, so one of
+    /// two twins is superseded. The step is too small to pass a rival of its generation, and every successor is of a
+    /// later one. So the server may vote before the other nodes know of it.
+    init(restarting former: ServerID, runtime: any Runtime) {
+        let number = UInt64(former.text.dropFirst(Self.generationDigits).prefix(Self.randomDigits)) ?? 0
+        let next = min(number + 1 + runtime.randomBits() % 1_000_000, 999_999_999_999)
+        text = former.text.prefix(Self.generationDigits) + Self.digits(next, count: Self.randomDigits) + former.lineage
+    }
+
+    private static func digits(_ number: UInt64, count: Int) -> String {
+        String((String(repeating: "0", count: count) + String(number)).suffix(count))
     }
 
     private init(repeating digit: Character) { text = String(repeating: digit, count: Self.digits) }

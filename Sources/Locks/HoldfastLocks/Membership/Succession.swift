@@ -4,6 +4,8 @@ import HoldfastRuntime
 /// The steps that come before the wait of a server that cannot prove that it has had its place all along. Its
 /// predecessor may still run, and clients may still reach that one.
 enum Succession: Sendable, Equatable {
+    /// A superseded server notes since when its place's address has led to it.
+    case awaitReturn
     /// The server gets an identity above all earlier ones of its place.
     case claim
     /// The other nodes record that identity. From then on they form no quorum with the predecessor.
@@ -27,6 +29,7 @@ enum Succession: Sendable, Equatable {
             return try await clients[target.index].run(script, keys: [keys.node], arguments: arguments).integer == 1
         }
         switch self {
+        case .awaitReturn: return try await run(LockScripts.awaitReturn, on: node)
         case .claim:
             let former = node.record.hasLineage ? node.identity : nil
             let known = Membership(knownTo: nodes.map(\.record), in: cluster)

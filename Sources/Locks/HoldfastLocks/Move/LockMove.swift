@@ -207,9 +207,7 @@ package struct LockMove: Sendable {
 
     /// The marks of old nodes may lack tokens that they have forgotten, or that only absent nodes know.
     private func clockFloor(of server: RedisClient) async throws -> Int64 {
-        let time: [Int64] = try await server.send(RedisCommand("TIME").idempotent).array?.compactMap(\.integer) ?? []
-        guard time.count == 2, (0...1 << 40).contains(time[0]),
-            let floor = AdmissionFloor.value(at: WallTime(microseconds: time[0] * 1_000_000 + time[1]))
+        guard let time = try await server.time(), let floor = AdmissionFloor.value(at: max(time, runtime.wallTime))
         else { throw LockError.invalid("the clock of \(server.server) is not between 2020 and 2162: set it right") }
         return floor
     }

@@ -91,12 +91,12 @@ extension LockScripts {
         if $node.vote and not $node.retired then return 0 end
         local invitation = table.concat({$arg.cluster, $arg.nodes, $arg.index, $arg.run}, '/')
         if not string.find($node.invitations or '', invitation, 1, true) then
-            if $node.retired then redis.call('DEL', $key.node, $key.members, $key.epoch) end
+            if $node.retired then redis.call('DEL', $key.node, $key.members, $key.epoch, $key.addresses) end
             return 2
         end
         local stored = $node.vote
         \(writeAdmission)
-        redis.call('DEL', $key.epoch)
+        redis.call('DEL', $key.epoch, $key.addresses)
         return 1
         """)
 }

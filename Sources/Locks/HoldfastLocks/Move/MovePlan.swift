@@ -64,7 +64,7 @@ struct MovePlan: Sendable {
             }
             guard own.nodes == newNodes.count, record.index == place, own == new ?? own, own.id != old?.id else {
                 throw .invalid(
-                    "\(node.address) is node \(record.index ?? -1) of \(own.nodes) in the lock cluster \(own.id): "
+                    "\(node.address) is \(NodeName.of(record.index)) of \(own.nodes) in the lock cluster \(own.id): "
                         + "to reuse it, name all nodes of that cluster in --from; otherwise use an empty server")
             }
             new = own

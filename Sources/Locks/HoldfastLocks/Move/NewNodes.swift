@@ -64,7 +64,7 @@ struct NewNodes: Sendable {
                 syncsEveryWrite: await client.syncsEveryWrite(), ownName: await client.ownName())
             let arguments = LockScripts.admitArguments(node, cluster, floor: floor)
             switch try await client.run(LockScripts.join, keys: [keys.node], arguments: arguments).integer {
-            case 1: break
+            case 1: try await client.send(Addresses(listed: addresses).addition(keys))
             case 2: silent.append(address)
             default:
                 throw LockError.invalid("\(address) was restarted or joined a cluster during the move: run it again")

@@ -148,11 +148,13 @@ extension LockScripts {
         """)
 
     /// Lua: refuses a grant of KEYS[place] unless it is the turn of the ticket, an expression, in the line of `lock`.
-    static func checkTurn(of ticket: String, in names: LuaNames, isReader: Bool) -> LuaFragment {
+    /// The same command looks for the tombstone of the owner, another expression.
+    static func checkTurn(of ticket: String, owner: String, in names: LuaNames, isReader: Bool) -> LuaFragment {
         LuaFragment(
             needs: "lock place", names: names,
             """
-            if redis.call('EXISTS', $key.line(lock)) == 1 then
+            if redis.call('EXISTS', $key.line(lock), $key.tombstone(\(owner))) > 0 then
+                \(checkTombstone(of: owner, in: names))
                 local own, isReader = \(ticket), \(String(isReader))
                 \(now)
                 \(findEarlier)

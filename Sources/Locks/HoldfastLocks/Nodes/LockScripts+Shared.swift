@@ -26,7 +26,7 @@ extension LockScripts {
         \(checkVote)
         if $arg.ttl + 0 > maximum then return {$reply.ttlTooLong, maximum} end
         local place, lock = 1, $key.lock
-        \(checkTurn(of: "$arg.ticket", in: names(with: Grant.self), isReader: true))
+        \(checkTurn(of: "$arg.ticket", owner: "$arg.owner", in: names(with: Grant.self), isReader: true))
         local kind = redis.call('TYPE', $lock(place)).ok
         if kind ~= 'none' and kind ~= $readersType then return {$reply.refused, redis.call('PTTL', $lock(place))} end
         \(now)
@@ -133,6 +133,7 @@ extension LockScripts {
         if not isSure and tonumber(redis.call('GET', $key.counter) or 0) > token then $
           return {$reply.refused, $unknownTime} end
         if not isKept and floor > token then return {$reply.refused, $unknownTime} end
+        if not isKept then \(checkTombstone(of: "$arg.owner", in: extendSharedNames)) end
         redis.call('ZADD', $lock(place), now + tonumber($arg.ttl), $arg.owner)
         \(expireWithTheLast)
         if isKept then return $renewed end

@@ -34,7 +34,7 @@ extension LockScripts {
         local grants, last, names = $arg.grants + 0, #KEYS, 1
         local floor, high, maximum
         local vote = grants > 0 and redis.pcall('HGET', KEYS[last], $nodeField.vote)
-        local mayHaveLine, semaphore = redis.pcall('EXISTS', $key.anyLine) == 1, nil
+        local mayHaveLine, semaphore = (tonumber(redis.pcall('EXISTS', $key.anyLine, $key.anyTombstone)) or 0) > 0, nil
         local function read()
             \(readVote)
             \(checkView(of: "$runAndView"))

@@ -22,7 +22,8 @@ package import HoldfastRedis
 /// small command.
 package enum LockScripts {
     static let all =
-        exclusive + shared + line + nextToken + repair + [vacant, keep, withdraw] + admission + membership + versions
+        exclusive + shared + line + nextToken + repair + [vacant, keep, withdraw, bury] + admission + membership
+        + versions
         + [admitStore, MarkLog.script]
     /// Every script of this module, for reviewers and for the linter.
     package static let catalogue: [RedisScript] =
@@ -65,7 +66,7 @@ package enum LockScripts {
         ])
 
     /// Lua: a grant of `names` locks. Their keys follow KEYS[key], and the arguments follow ARGV[argument].
-    /// `mayHaveLine` is false if nobody waits, and `semaphore` is set for a slot.
+    /// `mayHaveLine` is false if there is no line and no tombstone, and `semaphore` is set for a slot.
     static let grantStep: LuaFragment = LuaFragment(
         needs: "argument floor high key maximum mayHaveLine names semaphore vote", defines: "next before token",
         names: grantNames,
@@ -73,7 +74,7 @@ package enum LockScripts {
         if $arg.ttl(argument) + 0 > maximum then return {$reply.ttlTooLong, maximum} end
         for place = $firstLock, mayHaveLine and $lastLock or 0 do
             local lock = semaphore or KEYS[place]
-            \(checkTurn(of: "$arg.ticket(argument)", in: grantNames, isReader: false))
+            \(checkTurn(of: "$arg.ticket(argument)", owner: "$arg.owner(argument)", in: grantNames, isReader: false))
         end
         for place = $firstLock, $lastLock do
             if not redis.call('SET', KEYS[place], $arg.owner(argument), 'NX', 'PX', $arg.ttl(argument)) then
@@ -187,6 +188,7 @@ package enum LockScripts {
             return $renewed
         end
         if floor > token then return {$reply.refused, $unknownTime} end
+        \(checkTombstone(of: "$arg.owner", in: names(with: Extend.self)))
         for place = 1, names do
             redis.call('SET', $lock(place), $arg.owner, 'PX', $arg.ttl)
             redis.call('SET', $counter(place), $arg.token)

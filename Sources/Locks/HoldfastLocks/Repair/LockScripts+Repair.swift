@@ -67,6 +67,7 @@ extension LockScripts {
         if isComplete then return $renewed end
         if largest > token then return {$reply.ahead, largest} end
         if isTaken then return {$reply.refused, 0} end
+        \(checkTombstone(of: "$arg.owner", in: names(with: Extend.self)))
         \(raiseHigh)
         for place = 1, names do
             redis.call('SET', $lock(place), $arg.owner, 'PX', $arg.ttl)

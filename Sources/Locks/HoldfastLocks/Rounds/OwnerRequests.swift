@@ -149,6 +149,7 @@ final class OwnerRequests: Sendable {
         _ script: RedisScript, _ keys: RedisArguments, _ arguments: RedisArguments, phase: Int = 0, needsVote: Bool
     ) -> RoundRequest {
         RoundRequest(
-            phase: phase, lock: lock, script: script, keys: keys, arguments: arguments, needsVote: needsVote)
+            phase: phase, lock: lock, script: script, keys: keys, arguments: arguments, needsVote: needsVote,
+            owner: owner)
     }
 }

@@ -15,10 +15,14 @@ final class RoundRequest: Sendable {
     /// Whether only a node that may vote can carry it out. The node's record is then the last key, and the run id under
     /// which the node was admitted is the last argument.
     let needsVote: Bool
+    /// The owner value, if it is a step of one.
+    let owner: String?
 
     init(
-        phase: Int, lock: Int, script: RedisScript, keys: RedisArguments, arguments: RedisArguments, needsVote: Bool
+        phase: Int, lock: Int, script: RedisScript, keys: RedisArguments, arguments: RedisArguments, needsVote: Bool,
+        owner: String? = nil
     ) {
+        self.owner = owner
         self.phase = phase
         self.lock = lock
         self.script = script
@@ -28,12 +32,22 @@ final class RoundRequest: Sendable {
     }
 
     /// Whether it ends with the node's record and a run id. Without a vote, that is the run id of the connection.
-    var namesRun: Bool { needsVote || script === LockScripts.releaseReserved }
+    var namesRun: Bool { needsVote || script === LockScripts.releaseReserved || script === LockScripts.bury }
 
     /// Whether it frees what an owner has. Owner values are never used again, so it may arrive at any later time.
     var isRelease: Bool {
-        [LockScripts.release, LockScripts.releaseShared, LockScripts.releaseReserved, LockScripts.withdraw]
-            .contains { $0 === script }
+        [
+            LockScripts.release, LockScripts.releaseShared, LockScripts.releaseReserved, LockScripts.withdraw,
+            LockScripts.bury,
+        ]
+        .contains { $0 === script }
+    }
+
+    /// The request that leaves the tombstone of this one's owner.
+    func burial(of owner: String) -> RoundRequest {
+        RoundRequest(
+            phase: phase, lock: lock, script: LockScripts.bury, keys: RedisArguments(),
+            arguments: RedisArguments([RedisArgument(owner)]), needsVote: false)
     }
 
     /// Whether ``LockScripts/together`` can carry it out with others.

@@ -10,6 +10,7 @@ final class UnconfirmedReleases: Sendable {
     private static let capacity: Int = 10_000
 
     private let requests: Mutex<[RoundRequest]> = Mutex([])
+    private let doubted: Mutex<Set<String>> = Mutex([])
 
     /// Whether a release with this reply should be sent again.
     static func isUnconfirmed(_ reply: NodeReply) -> Bool {
@@ -22,18 +23,43 @@ final class UnconfirmedReleases: Sendable {
 
     func add(_ request: RoundRequest) { requests.withLock { if $0.count < Self.capacity { $0.append(request) } } }
 
-    func take() -> [RoundRequest] { requests.withLock { exchange(&$0, with: []) } }
+    /// Notes an owner whose request may still arrive at the node.
+    func doubt(_ owner: String) {
+        doubted.withLock { owners in
+            // Owners that have lost their leases never release.
+            if owners.count >= Self.capacity { owners.removeAll() }
+            owners.insert(owner)
+        }
+    }
+
+    func isDoubted(_ owner: String?) -> Bool { doubted.withLock { !$0.isEmpty && owner.map($0.contains) == true } }
+
+    /// The releases, each behind the tombstone that it needs.
+    func take() -> [RoundRequest] {
+        requests.withLock { exchange(&$0, with: []) }.flatMap { request in
+            guard let owner = request.owner, doubted.withLock({ $0.remove(owner) }) != nil else { return [request] }
+            return [request.burial(of: owner), request]
+        }
+    }
 }
 
 extension RequestDispatcher {
-    /// Hands a node's reply to the sender of a request, and remembers a release that may not have arrived.
+    /// Hands a node's reply to the sender of a request, and remembers a release that may not have arrived, or that a
+    /// request of its owner may still follow.
     func deliver(_ reply: NodeReply, to step: RequestBatch.Step, from node: Int) {
-        if UnconfirmedReleases.isUnconfirmed(reply), step.request.isRelease, step.receiver.stillWants(step.request) {
-            nodes[node].unconfirmed.add(step.request)
+        let (request, unconfirmed) = (step.request, nodes[node].unconfirmed)
+        if request.needsVote {
+            if case .error(let error) = reply, error.outcome == .outcomeUnknown, let owner = request.owner {
+                unconfirmed.doubt(owner)
+            }
+        } else if case let isDoubted = unconfirmed.isDoubted(request.owner),
+            isDoubted || UnconfirmedReleases.isUnconfirmed(reply), request.isRelease, step.receiver.stillWants(request)
+        {
+            unconfirmed.add(request)
             // The next connection may have been made and checked already.
-            if !reply.isFromNode, nodes[node].connectionError == nil { nodes[node].wakeAdmitter() }
+            if isDoubted || !reply.isFromNode, nodes[node].connectionError == nil { nodes[node].wakeAdmitter() }
         }
-        step.receiver.receive(reply, phase: step.request.phase, from: node)
+        step.receiver.receive(reply, phase: request.phase, from: node)
     }
 
     /// Sends the unconfirmed releases of the connected nodes again.

@@ -9,6 +9,8 @@ enum NodeField: String, CaseIterable {
     case vote
     /// The run id of the incarnation in which the node was initialised.
     case prepared
+    /// Until the first vote of such a node: the floor with which its cluster begins.
+    case firstFloor = "first_floor"
     /// Whether the node synced every write when it was admitted.
     case durable
     /// On a node that is blank or has evicted keys: the run id, and the uptime in s, when that was noticed.

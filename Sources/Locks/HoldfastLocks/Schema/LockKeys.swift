@@ -57,6 +57,11 @@ package final class LockKeys: Sendable {
 
     var members: RedisArgument { RedisArgument("\(prefix)node\(Self.membersSuffix)") }
 
+    /// The key of the set of ``Addresses``.
+    var addresses: RedisArgument { RedisArgument("\(prefix)node\(Self.addressesSuffix)") }
+
+    private static let addressesSuffix: String = ":addresses"
+
     /// The key of a ``NodeRecord/SecondServer``. It has a TTL.
     var secondServer: RedisArgument { RedisArgument("\(prefix)node:second") }
 
@@ -122,6 +127,10 @@ package final class LockKeys: Sendable {
         "key.version": "$nodeKey .. \(LuaNames.quoted(versionInfix)) .. @1",
         "key.epoch": "$nodeKey .. \(LuaNames.quoted(epochSuffix))",
         "key.members": "$nodeKey .. \(LuaNames.quoted(membersSuffix))",
+        "key.addresses": "$nodeKey .. \(LuaNames.quoted(addressesSuffix))",
+        // The tombstone of an owner value, and a key that exists while the node has any; see LockScripts.bury.
+        "key.tombstone": "$nodeKey .. ':released:' .. @1",
+        "key.anyTombstone": "$nodeKey .. ':released'",
         // It exists while the node has any line, so that a call for many locks need not look for each line.
         "key.anyLine": "$nodeKey .. ':lines'",
         // A standing request is kept under the text of its ticket, without the first letter.

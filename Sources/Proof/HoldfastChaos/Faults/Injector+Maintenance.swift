@@ -46,7 +46,7 @@ extension Injector {
             let check = try await MaintenanceCheck.run(
                 nodes, wait: scenario.workload.maximumTTL + Self.timeout, transport: NIOTransport(), runtime: runtime)
             obstacle = check.obstacle
-        } catch { obstacle = error.sentence }
+        } catch { obstacle = error.description }
         let waited = began.duration(to: runtime.now).milliseconds
         history.note(.witness, HistoryFunction.doctor, [.text(entry.title), .number(waited)], error: obstacle)
         return obstacle
@@ -115,6 +115,12 @@ extension Injector {
         let new = ground.members[places[place]]
         note(entry, .supersede, old.name, "\(new.name) gets its place, and it runs on")
         inventory.list(places)
+        if let nodes = try? NodeInventory.configuration(
+            tools.listed(ground.nodeURLs), passwordFile: inventory.passwordFile)
+        {
+            // This begins the new server's wait, and the workers admit it afterwards.
+            _ = try? await LockCluster.admit(place, of: nodes, floor: .fromOtherNodes, runtime: runtime)
+        }
         await fleet.restart(Array(workers.prefix(1)), grace: Self.timeout)
         let deadline = runtime.now.advanced(by: scenario.workload.maximumTTL + Self.timeout)
         var isAdmitted = false

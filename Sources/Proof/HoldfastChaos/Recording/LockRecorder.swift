@@ -20,11 +20,11 @@ struct LockRecorder: Sendable {
         case .released(let lease):
             for name in lease.names { end(name, lease, .ok) }
         case .lost(let lease, let reason):
-            for name in lease.names { end(name, lease, .fail, error: NodeName.told(reason)) }
+            for name in lease.names { end(name, lease, .fail, error: reason) }
         case .refused(let names, let error):
             for name in names {
                 let asked: HistoryValue = [.text(name.text), .null]
-                history.end(history.begin(HistoryFunction.acquire, asked), .fail, error: error.sentence)
+                history.end(history.begin(HistoryFunction.acquire, asked), .fail, error: error.description)
             }
         }
     }

@@ -47,7 +47,7 @@ package actor HoldfastAdapter {
         } catch let failure as AdapterReply.Failure {
             return AdapterReply(id: request.id, error: failure)
         } catch let error as LockError {
-            return AdapterReply(id: request.id, error: .init(Self.kind(error), error.sentence))
+            return AdapterReply(id: request.id, error: .init(Self.kind(error), error.description))
         } catch let error as ResourceError {
             return AdapterReply(id: request.id, error: .init(Self.kind(error), "\(error)"))
         } catch {

@@ -127,7 +127,7 @@ struct RegisterWork: Sendable {
     ) async throws {
         let seek = LockSeek(seat.history, lock.text, atMost: limit)
         do { try await body(seek) } catch {
-            seek.end(.fail, error: (error as? LockError)?.sentence ?? "\(error)")
+            seek.end(.fail, error: "\(error)")
             throw error
         }
         seek.end(.ok)

@@ -136,6 +136,8 @@ struct MutatingTransport: ByteTransport {
 
         func close() { stream?.close() }
 
+        func abort() { stream?.abort() }
+
         func opened(_ stream: any ByteStream) {
             self.stream = stream
             owner.opened(self)

@@ -137,7 +137,8 @@ final class Pipeline: ByteStreamEvents, @unchecked Sendable {
         unknown.outcome = .outcomeUnknown
         for waiter in sent { waiter.receive(.failed(unknown), server: server) }
         refuseQueued(error)
-        stream?.close()
+        // The owner goes on over another connection, whose requests these must not follow.
+        if sent.isEmpty || error.code == .closed { stream?.close() } else { stream?.abort() }
         stream = nil
     }
 

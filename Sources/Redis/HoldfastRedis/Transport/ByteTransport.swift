@@ -61,10 +61,15 @@ public protocol ByteStream: AnyObject, Sendable {
 
     /// Closes the stream; `closed` follows.
     func close()
+
+    /// Closes the stream, and discards the bytes that the peer has not received, so that they cannot arrive late.
+    func abort()
 }
 
 extension ByteStream {
     public var partsTaken: Int { 0 }
+
+    public func abort() { close() }
 }
 
 /// Receives the events of a stream, on its strand.

@@ -187,8 +187,9 @@ private final class StreamHandler: ChannelInboundHandler {
 private final class NIOByteStream: ByteStream, @unchecked Sendable {
     private let channel: any Channel
     private let counter: WriteCounter
-    /// Nil where the bytes must pass the channel's handlers, as with TLS.
     private let socket: NIOBSDSocket.Handle?
+    /// False where the bytes must pass the channel's handlers, as with TLS.
+    private let isPlain: Bool
     /// What the channel has not written yet: what follows must queue behind it.
     private var queued = 0
     private(set) var partsTaken = 0
@@ -199,15 +200,15 @@ private final class NIOByteStream: ByteStream, @unchecked Sendable {
         self.channel = channel
         self.counter = counter
         let pipeline = channel.pipeline.syncOperations
-        let socket = try? pipeline.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { $0 }
-        self.socket = isPlain ? socket : nil
+        socket = try? pipeline.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { $0 }
+        self.isPlain = isPlain
     }
 
     func write(_ bytes: ByteBuffer) {
         counter.count.add(1, ordering: .relaxed)
         var rest = bytes
         // An active channel's socket is open: it is closed and made inactive in one step of the loop.
-        if queued == 0, let socket, channel.isActive {
+        if queued == 0, isPlain, let socket, channel.isActive {
             let sent: Int = bytes.withUnsafeReadableBytes { Linux.send($0, to: socket) }
             if sent == bytes.readableBytes { return }
             // A failure other than a full buffer comes back to the channel, which knows what to do.
@@ -227,6 +228,11 @@ private final class NIOByteStream: ByteStream, @unchecked Sendable {
     var isWritable: Bool { channel.isWritable }
 
     func close() { channel.close(promise: nil) }
+
+    func abort() {
+        if let socket, channel.isActive { Linux.resetOnClose(socket) }
+        close()
+    }
 }
 
 /// One for all streams of a transport.

@@ -35,8 +35,8 @@ struct WriteCheck: Sendable {
         case blocked(reason: String, by: String?, obstacle: Obstacle.Kind? = nil)
 
         fileprivate static func blocked(after error: LockError) -> Verdict {
-            guard case .unavailable = error else { return .blocked(reason: error.sentence, by: nil) }
-            return .blocked(reason: error.sentence, by: nil, obstacle: .outage)
+            guard case .unavailable = error else { return .blocked(reason: error.description, by: nil) }
+            return .blocked(reason: error.description, by: nil, obstacle: .outage)
         }
     }
 

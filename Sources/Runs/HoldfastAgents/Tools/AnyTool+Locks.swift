@@ -45,9 +45,9 @@ extension AnyTool {
             if let kept = context.keptLease { return try await kept.run(entered) }
             return try await lock(names.locked.sorted(), on: cluster, as: context.idempotencyKey, access, entered)
         } catch let error as LockError {
-            if access.findings.withLock({ $0.hasEntered }) { throw ToolError.outcomeUnknown(error.sentence) }
+            if access.findings.withLock({ $0.hasEntered }) { throw ToolError.outcomeUnknown(error.description) }
             if case .invalid(let sentence) = error { throw ToolError.notMade(sentence) }
-            throw Postponement.of(context, after: nil, because: error.sentence, cluster.runtime)
+            throw Postponement.of(context, after: nil, because: error.description, cluster.runtime)
         }
     }
 
@@ -58,7 +58,7 @@ extension AnyTool {
                 of: names.reads.sorted(), advancingClock: !names.prefixes.isEmpty)
             context.access?.findings.withLock { ($0.versions, $0.clock) = (states.versions, states.clock) }
         } catch {
-            throw Postponement.of(context, after: nil, because: error.sentence, cluster.runtime)
+            throw Postponement.of(context, after: nil, because: error.description, cluster.runtime)
         }
     }
 

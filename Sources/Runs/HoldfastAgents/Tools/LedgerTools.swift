@@ -103,7 +103,7 @@ private struct TransferTool: Tool {
         } catch let error as LockError {
             // The account's name is not valid as the name of a lock.
             if case .invalid(let sentence) = error { throw ToolError.neverApplied(sentence) }
-            throw ToolError.outcomeUnknown(error.sentence)
+            throw ToolError.outcomeUnknown(error.description)
         }
     }
 }

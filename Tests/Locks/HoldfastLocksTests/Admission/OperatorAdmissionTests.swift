@@ -109,9 +109,9 @@ import Testing
             var swapped = configuration
             swapped.nodes.swapAt(0, 1)
             let moved = await refusal(0, swapped)
-            #expect(moved.contains("it is node 1 of the cluster, but listed as node 0"), "\(moved)")
+            #expect(moved.contains("it is node-2 of the cluster, but listed as node-1"), "\(moved)")
             let absent = await refusal(3, configuration)
-            #expect(absent.contains("there is no node 3"), "\(absent)")
+            #expect(absent.contains("no node has the index 3"), "\(absent)")
             let negative = await refusal(0, configuration, .atLeast(-1))
             #expect(negative.contains("2^52"), "\(negative)")
             await cluster.nodes[2].kill()

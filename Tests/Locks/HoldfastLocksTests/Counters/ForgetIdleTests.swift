@@ -30,6 +30,19 @@ import Testing
         return (reply.array ?? []).compactMap(\.integer)
     }
 
+    @Test func aNodeWhoseMemoryIsFullForgets() async throws {
+        try await withLockCluster(nodes: 3, configure: { $0.asks = .all }) { _, locks in
+            let before = try await cycle(locks, LockName("a"))
+            _ = try await locks.onEachNode(RedisCommand("CONFIG", "SET", "maxmemory", 1))
+            let watching = try await LockCluster.forgetIdle(locks.configuration, olderThan: .seconds(60))
+            let sweep = try await LockCluster.forgetIdle(locks.configuration, olderThan: .zero)
+            #expect((watching.nodes + sweep.nodes).allSatisfy { $0.failure == nil })
+            #expect(sweep.nodes.map(\.forgotten) == [1, 1, 1])
+            _ = try await locks.onEachNode(RedisCommand("CONFIG", "SET", "maxmemory", 0))
+            #expect(try await cycle(locks, LockName("a")).token > before.token)
+        }
+    }
+
     @Test(.timeLimit(.minutes(1))) func tokensGrowWhileAllThatIsFreeIsForgottenAgainAndAgain() async throws {
         try await withLockCluster(nodes: 3, configure: { $0.asks = .all }) { _, locks in
             let names = try ["a", "b", "c"].map { try LockName($0) }
@@ -177,11 +190,11 @@ import Testing
                 steps.add(1)
             }
             #expect(steps.value >= 6 && dry.nodes[0].idle == 3001 && dry.nodes[0].forgotten == 0)
-            #expect(try await client.send(RedisCommand("DBSIZE")).integer == 3004)
+            #expect(try await client.send(RedisCommand("DBSIZE")).integer == 3005)
             let sweep = try await LockCluster.forgetIdle(locks.configuration, olderThan: .zero)
             #expect(sweep.nodes[0].forgotten == 3000)
             #expect(sweep.nodes[0].failure?.code == .server, "the counter that is none is told of")
-            #expect(try await client.send(RedisCommand("DBSIZE")).integer == 4)
+            #expect(try await client.send(RedisCommand("DBSIZE")).integer == 5)
             let lease = try await locks.acquire(LockName("n7"), ttl: .ample)
             #expect(lease.token > FencingToken(rawValue: 3000))
             await #expect(throws: LockError.self) {

@@ -109,7 +109,7 @@ import Testing
             let swapped = try LockClusterConfiguration(patient: [urls[1], urls[0], urls[2]])
             let exchanged = try await LockCluster.diagnose(swapped)
             #expect(complaints(exchanged).isSuperset(of: ["record 0 error", "record 1 error"]))
-            #expect(exchanged.nodes[0].standing == "it is node 1 of the cluster, but listed as node 0")
+            #expect(exchanged.nodes[0].standing == "it is node-2 of the cluster, but listed as node-1")
             let fewer = complaints(
                 try await LockCluster.diagnose(LockClusterConfiguration(patient: [urls[0], urls[1]])))
             #expect(fewer.isSuperset(of: ["quorum all warning", "descriptor all error"]), "\(fewer)")
@@ -174,7 +174,7 @@ import Testing
             #expect(first.voting == 2 && first.reachable == 5)
             let quorum = first.findings.filter { $0.check == .quorum && $0.command != nil }
             #expect(quorum.count == 1, "the first admission brings the others")
-            #expect(quorum[0].command == "holdfast cluster admit --node 0 --floor-from-clock --wait 4s")
+            #expect(quorum[0].command == "holdfast cluster admit --node node-1 --floor-from-clock --wait 4s")
             _ = try await LockCluster.admit(0, of: configuration, floor: .fromClock, patience: .seconds(60))
             let locks = try await LockCluster.connect(configuration, patience: .seconds(60))
             try await eventually { locks.votingNodes >= 5 }

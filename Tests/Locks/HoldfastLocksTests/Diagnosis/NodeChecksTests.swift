@@ -79,7 +79,7 @@ import Testing
     @Test func aRecordIsReadAsTheScriptsReadItOrIsDamaged() throws {
         func record(_ vote: String?, cluster: String? = "c") throws -> NodeRecord {
             func field(_ text: String?) -> RedisReply { text.map { .bytes(Array($0.utf8)) } ?? .null }
-            let fields = ([cluster, "3", "1", "60000", vote, nil, "1"] + Array(repeating: nil, count: 11)).map(field)
+            let fields = ([cluster, "3", "1", "60000", vote, nil, "1"] + Array(repeating: nil, count: 12)).map(field)
             return try #require(NodeRecord(.array(fields)))
         }
         let whole = try record("0000000000000100 0000000000001124 000000060000 abc")
@@ -153,7 +153,7 @@ import Testing
         #expect(
             commands(
                 blank, [.voting, .voting, wait, .notice, wait], [nil, nil, .seconds(7), .seconds(0), .seconds(5)])
-                == ["holdfast cluster admit --node 3 --floor-from-clock --wait 1s"])
+                == ["holdfast cluster admit --node node-4 --floor-from-clock --wait 1s"])
         // All were restarted, and none can prove what it remembers: as many as a majority needs.
         let all = try (0..<5).map { try node($0) }
         #expect(commands(all, [wait, wait, wait, wait, wait], [nil, nil, nil, nil, nil]).count == 3)

@@ -72,11 +72,11 @@ import Testing
             try await eventually { stage.locks.votingNodes == 3 }
             for node in [1, 2] {
                 try await stage.witness.send(node, RedisCommand("REPLICAOF", "NO", "ONE"))
-                try await eventually { stage.locks.standings[node].reason.contains("node 0") }
+                try await eventually { stage.locks.standings[node].reason.contains("node-1") }
             }
             // Looked at afresh by a client that never knew them.
             let another = try await LockCluster.connect(stage.configuration, patience: .ample)
-            try await eventually { another.votingNodes == 3 && another.standings[1].reason.contains("node 0") }
+            try await eventually { another.votingNodes == 3 && another.standings[1].reason.contains("node-1") }
             await another.close()
             stage.link(4).cut()
             try await eventually { stage.locks.votingNodes == 2 }

@@ -26,6 +26,29 @@ import Testing
         }
     }
 
+    @Test(arguments: [LockMode.exclusive, .shared]) func aReleaseOutlivesARequestThatComesLate(_ mode: LockMode)
+        async throws
+    {
+        try await withFailureStage(nodes: 3, maximumTTL: Self.ttl, configure: { $0.asks = .all }) { stage in
+            let (locks, owner) = (stage.locks, "late")
+            let requests = OwnerRequests(
+                LockRequest(stage.name, mode: mode, ttl: Self.ttl), owner: owner, keys: locks.keys)
+            let lost = NodeReply.error(RedisError(.timedOut, .outcomeUnknown, "no answer"))
+            let step = RequestBatch.Step(
+                IgnoredReplies(), requests.grant(), to: [0], in: locks.rounds.dispatcher.view.value)
+            locks.rounds.dispatcher.deliver(lost, to: step, from: 0)
+            await locks.submitAndWait(requests.release, to: locks.quorum.all)
+            let tombstone = RedisCommand("EXISTS", "holdfast:node:released:\(owner)")
+            try await eventually { try await locks.nodes[0].client.send(tombstone).integer == 1 }
+            for late in [requests.grant(), requests.extend(FencingToken(rawValue: 8), doubtful: [])] {
+                locks.submit(late, to: [0, 1])
+            }
+            await locks.rounds.dispatcher.finish()
+            let held = try await locks.onEachNode(RedisCommand("EXISTS", locks.keys.owner(stage.name)))
+            #expect(held.map(\.integer) == [0, 1, 0], "only the node without the tombstone is blocked")
+        }
+    }
+
     @Test(arguments: [LockMode.exclusive, .shared]) func aReleaseThatWasLostOnItsWayIsRepeated(_ mode: LockMode)
         async throws
     {

@@ -55,6 +55,16 @@ import Testing
         #expect(judge(whole, node(1), node(2)) == .admit(floor: 0))
     }
 
+    @Test func aRestartStaysBelowEverySuccessor() {
+        var restarted = first
+        for _ in 1...1000 {
+            let next = ServerID(restarting: restarted, runtime: LiveRuntime())
+            #expect(restarted < next && next.lineage == first.lineage)
+            restarted = next
+        }
+        #expect(restarted < ServerID(after: first, former: nil, runtime: LiveRuntime()))
+    }
+
     @Test func aSupersededServerIsNoWitness() {
         guard case .wait = judge(node(0, votes: false), node(1, knows: [2: first]), node(2)) else {
             Issue.record("only one witness is left")

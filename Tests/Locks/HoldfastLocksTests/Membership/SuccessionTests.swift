@@ -21,6 +21,9 @@ import Testing
 
         /// A client with the new address, when the new server votes.
         func replace() async throws -> LockCluster {
+            await #expect(throws: AdmissionError.self) {
+                try await LockCluster.admit(2, of: try list(0, 1, 3), floor: .fromOtherNodes)
+            }
             let new = try await LockCluster.connect(try list(0, 1, 3), patience: .ample)
             try await cluster.nodes[3].endWait()
             try await eventually { new.votingNodes == 3 }
@@ -120,7 +123,7 @@ import Testing
         }
     }
 
-    @Test func theOldServerReturnsOnlyByAnOperator() async throws {
+    @Test func aServerAtAFormerAddressReturnsOnlyByAnOperator() async throws {
         try await withStage { stage in
             let new = try await stage.replace()
             try await stage.cluster.nodes[2].restart()
@@ -138,6 +141,21 @@ import Testing
         }
     }
 
+    /// As if the place's name had led to the new server for a while.
+    @Test func aServerAtARecordedAddressReturnsByItself() async throws {
+        try await withStage { stage in
+            await (try await stage.replace()).close()
+            let (nodes, keys) = (stage.old.nodes, stage.old.keys)
+            try await nodes[0].client.send(Addresses(listed: nodes.map(\.client.configuration.address)).addition(keys))
+            _ = try await stage.old.nextToken(LockName("stock"))
+            try await eventually { (try? await NodeRecord.read(nodes[2].client, keys))?.lapse != nil }
+            #expect(stage.old.votingNodes == 2)
+            try await stage.cluster.nodes[2].age(by: .seconds(1000))
+            try await stage.cluster.nodes[2].endWait()
+            try await eventually { stage.old.votingNodes == 3 }
+        }
+    }
+
     @Test func theDoctorFindsBothServersFromEitherAddress() async throws {
         try await withStage { stage in
             await (try await stage.replace()).close()
@@ -145,7 +163,7 @@ import Testing
             for list in [try stage.list(0, 1, 2), try stage.list(0, 1, 3)] {
                 try await eventually {
                     try await LockCluster.diagnose(list).findings.contains {
-                        $0.severity == .error && $0.what.hasPrefix("node 2 has two servers")
+                        $0.severity == .error && $0.what.hasPrefix("node-3 has two servers")
                     }
                 }
                 let check = try await MaintenanceCheck.run(

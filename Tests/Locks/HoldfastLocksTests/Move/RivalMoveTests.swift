@@ -69,19 +69,14 @@ import Testing
         }
     }
 
-    @Test func anOldNodeThatReturnsEmptySupersedesLikeAnyOther() async throws {
+    @Test func anOldNodeThatReturnsEmptyGetsNoPlace() async throws {
         try await MoveStage.with(spares: 1, maximumTTL: Self.maximumTTL) { stage in
             try await stage.move(to: [0, 1, 3], withStore: false)
-            try await stage.withClient(of: [0, 1, 3]) { moved in
-                try await stage.cluster.nodes[2].restart(empty: true)
-                let outdated = try await LockCluster.connect(try stage.nodes(0...2), patience: .ample)
-                try await stage.cluster.nodes[2].endWait()
-                try await eventually {
-                    _ = try await moved.nextToken(LockName("stock"))
-                    return moved.standings[2].reason.contains("another server has taken its place")
-                }
-                await outdated.close()
-            }
+            try await stage.cluster.nodes[2].restart(empty: true)
+            let outdated = try await LockCluster.connect(try stage.nodes(0...2), patience: .ample)
+            try await eventually { outdated.standings[2].reason.contains("it is blank, and node-3 is at") }
+            await outdated.close()
+            #expect(try await votingServers(0...3, stage) == [0, 1, 3])
         }
     }
 

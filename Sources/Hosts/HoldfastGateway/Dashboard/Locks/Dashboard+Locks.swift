@@ -1,4 +1,5 @@
 import HoldfastLocks
+import HoldfastValues
 
 /// Are the locks healthy?
 extension Dashboard {
@@ -28,7 +29,7 @@ extension Dashboard {
             \(.when(!report.held.waiters.isEmpty, "<h2>Waiting</h2>\(Self.table(report.held.waiters))"))
             <h2>Checks</h2>
             <details><summary>\(passed.count.of("check")) passed</summary>
-            <ul>\(Markup(passed) { "<li>\(Self.place($0, diagnosis)): \(NodeName.told($0.what))</li>" })</ul></details>
+            <ul>\(Markup(passed) { "<li>\(Self.place($0, diagnosis)): \($0.what)</li>" })</ul></details>
             """)
     }
 
@@ -66,7 +67,7 @@ extension Dashboard {
         return """
             <li class="\(tone.rawValue)" id="node-\(node.index)"><b>\(NodeName.of(node.index))</b>
             <div>\(node.server)</div>\(tone.mark(word))
-            <div class="quiet">\(.cut(NodeName.told(detail), to: 200))</div></li>
+            <div class="quiet">\(.cut(detail, to: 200))</div></li>
             """
     }
 
@@ -77,9 +78,9 @@ extension Dashboard {
     private static func finding(_ finding: Diagnosis.Finding, _ diagnosis: Diagnosis) -> Markup {
         """
         <section class="group"><h3 class="reason">\(finding.severity.tone.mark(place(finding, diagnosis)))
-        \(NodeName.told(finding.what))</h3><p>\(NodeName.told(finding.why).sentence)</p>
-        <p>\(NodeName.told(finding.remedy).sentence)</p>
-        \(finding.command.map { "<pre tabindex=\"0\">\(NodeName.told($0))</pre>" as Markup } ?? "")</section>
+        \(finding.what)</h3><p>\(finding.why.sentence)</p>
+        <p>\(finding.remedy.sentence)</p>
+        \(finding.command.map { "<pre tabindex=\"0\">\($0)</pre>" as Markup } ?? "")</section>
         """
     }
 
