@@ -2,12 +2,13 @@ import HoldfastRedis
 
 /// What one seed simulates. The machine `main` plays the people and the judge, and meets no fault.
 enum Scenario: String, CaseIterable, Codable {
-    case locks, quorums, maintenance, jobs, calls, races, limits, events, replay, bridge, amnesia
+    case locks, quorums, members, maintenance, jobs, calls, races, limits, events, replay, bridge, amnesia
 
     func run(on main: Machine) async throws {
         switch self {
         case .locks: try await LockTrial(main).run()
         case .quorums: try await QuorumTrial(main).run()
+        case .members: try await MemberTrial(main).run()
         case .maintenance: try await MaintenanceTrial(main).run()
         case .jobs: try await JobTrial(main).run()
         case .calls: try await SearchTrial(main).run()
@@ -29,9 +30,13 @@ enum Scenario: String, CaseIterable, Codable {
                 "revoked", "counter forgotten", "superseded", "moved", "admitted by the operator",
             ]
         case .quorums: QuorumTrial.Plot.allCases.map(\.rawValue)
+        case .members: MemberTrial.Plot.allCases.map(\.rawValue)
         case .maintenance: MaintenanceTrial.Step.allCases.map(\.rawValue)
         case .jobs:
-            ["job recovered", "stale completion refused", "job retried", "job lease lost", "job given back"]
+            [
+                "job recovered", "stale completion refused", "job retried", "job lease lost", "job given back",
+                "dependency lost",
+            ]
                 + JobTrial.scripts.map { "restart after \($0.name)" }
         case .calls: ["job recovered", "job lease lost", "unknown outcome", "look-up", "late request", "resumed"]
         case .races: ["job recovered", "unknown outcome", "conflict"]

@@ -34,10 +34,12 @@ final class JobTrial: @unchecked Sendable {
             gap: world.pick([100, 600]), lease: WorkerProcess.lease, on: fleet, from: main
         ) { ["store"] }
         if world.oneIn(2) { nemesis.restartServer(after: world.pick(Self.scripts)) }
-        for number in 0..<world.draw(3...14) {
+        let count = world.draw(3...14)
+        for number in 0..<count {
             try await enqueue(number, in: queue)
             try await main.sleep(for: world.milliseconds(0...60))
         }
+        let orphan = world.oneIn(2) ? try await orphan(of: count - 1, beside: queue) : nil
         let deadline = main.now.advanced(by: .seconds(120))
         try await main.wait(every: .milliseconds(200)) {
             let counts = try await main.untilAnswered(queue.counts)
@@ -46,8 +48,28 @@ final class JobTrial: @unchecked Sendable {
         nemesis.stop()
         // The mutant `two-step-claim` may have a job in its hands.
         try await main.wait { try await main.untilAnswered(queue.counts).unended == 0 || main.now > deadline }
+        if let orphan {
+            let status = try await main.untilAnswered { try await queue.fetch(orphan)?.status }
+            if status == .canceled { world.reach("dependency lost") }
+            if status == .queued { world.violate(.jobs, "\(orphan) may run, although its dependency never has") }
+        }
         try await main.untilAnswered(JobWitness(queue: queue, history: main.history).testify)
         world.judge(.jobs, JobCheck.judge(try History(world.record.history)))
+    }
+
+    /// Enqueues a job that waits for the last one, and for one that expires or is deleted. Nobody serves their queue.
+    private func orphan(of last: Int, beside served: Queue) async throws -> JobID {
+        let queue = try Queue("unserved", client: served.client)
+        let (lost, child) = (try JobID("lost"), try JobID("orphan"))
+        let jobs = [
+            try NewJob("f", options: [.id(lost), .queueTTL(.seconds(1))]),
+            try NewJob("f", options: [.id(child), .after(lost, try JobID("job-\(last)"))]),
+        ]
+        try await main.untilAnswered {
+            do throws(JobsError) { try await queue.enqueue(jobs) } catch  where error.code == .alreadyLive {}
+        }
+        if world.oneIn(2) { _ = try? await JobAdministration(served.client).delete(lost) }
+        return child
     }
 
     private func enqueue(_ number: Int, in queue: Queue) async throws {

@@ -23,8 +23,25 @@ final class LockSite: @unchecked Sendable {
             "\(workload.kind) with a TTL of \(workload.lockTTL) on \(nodes) nodes, which sync: \(syncsEveryWrite)")
         Server(at: "store")
         for host in hosts { Server(at: host, syncsEveryWrite: syncsEveryWrite) }
+        try await initialize(noting: .lasting)
+    }
+
+    /// - Parameter note: What the servers are said to be; nil for nothing.
+    func initialize(noting note: NewServer?) async throws {
+        for host in hosts { try await note?.note(on: try main.client(of: host)) }
         _ = try await LockCluster.initialize(
-            try configuration, maximumTTL: workload.maximumTTL, transport: main, runtime: main)
+            try configuration, maximumTTL: workload.maximumTTL, transport: main, runtime: main, waits: { _ in })
+    }
+
+    /// Runs a client with this list for a while, and returns how many nodes vote for it then.
+    @discardableResult
+    func visit(_ list: [String], for span: Duration) async throws -> Int {
+        let locks = try await LockCluster.connect(
+            try LockClient.configuration(of: list), transport: main, runtime: main)
+        try await main.sleep(for: span)
+        let voting = locks.votingNodes
+        await locks.close()
+        return voting
     }
 
     var configuration: LockClusterConfiguration { get throws { try LockClient.configuration(of: hosts) } }

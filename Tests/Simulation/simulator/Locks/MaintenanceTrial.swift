@@ -50,7 +50,6 @@ struct MaintenanceTrial {
         case .freeze:
             let end = nemesis.note(step.rawValue, "all", for: world.milliseconds(1200...1500))
             for machine in fleet.members {
-                machine.resendsLate = false
                 for host in site.hosts { machine.cutUntil[host] = end }
             }
         }

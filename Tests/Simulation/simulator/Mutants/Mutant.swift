@@ -4,6 +4,7 @@ import HoldfastRuntime
 @testable import HoldfastAgents
 @testable import HoldfastChaos
 @testable import HoldfastJobs
+@testable import HoldfastLocks
 @testable import HoldfastRunStore
 
 /// The product with one protection removed. The simulation must find that a promise is broken. Those that chaos has too
@@ -19,6 +20,18 @@ enum Mutant: String, CaseIterable {
     case votesTwice = "votes-twice"
     /// A node that does not sync each write is taken for one that does, and so votes right after a restart.
     case unsyncedNodeVotes = "unsynced-node-votes"
+    /// A blank server takes a place at any address.
+    case anyAddress = "any-address"
+    /// A superseded server never comes back by itself.
+    case returnOff = "return-off"
+    /// The copy of a node's disk keeps the node's identity.
+    case twinsLast = "twins-last"
+    /// A new cluster does not wait for old leases, or does not begin above the clock.
+    case hastyInit = "hasty-init"
+    case tokensFromZero = "tokens-from-zero"
+    case tombstoneOff = "tombstone-off"
+    /// A dependency without a record counts as finished.
+    case missingCountsAsFinished = "missing-counts-as-finished"
     case restoreOff = "restore-off"
     case releaseOnce = "release-once"
     case keyOff = "key-off"
@@ -59,8 +72,12 @@ enum Mutant: String, CaseIterable {
         case .lineOff: (.quorums, [.order])
         case .rejoinAtOnce, .votesTwice, .unsyncedNodeVotes: (.quorums, [.tokens, .tenures])
         case .restoreOff: (.maintenance, [.leader, .progress])
-        case .releaseOnce: (.maintenance, [.freeLocks])
-        case .keyOff, .twoStepClaim, .staleCompletion: (.jobs, [.jobs])
+        case .anyAddress, .returnOff: (.members, [.progress])
+        case .twinsLast: (.members, [.tokens, .tenures])
+        case .hastyInit: (.members, [.tenures])
+        case .tokensFromZero: (.members, [.tokens])
+        case .releaseOnce, .tombstoneOff: (.maintenance, [.freeLocks])
+        case .keyOff, .twoStepClaim, .staleCompletion, .missingCountsAsFinished: (.jobs, [.jobs])
         case .ownerOff: (.bridge, [.once, .truth])
         case .answerOff: (.calls, [.once, .progress])
         case .lostJobRunsAgain, .childHidesUnknownCalls, .hastyLookUp, .lapseCountsAsEnd: (.calls, [.once])
@@ -101,6 +118,10 @@ enum Mutant: String, CaseIterable {
         case .votesTwice: [ScriptChange("if not used or used < latest then", "if false then")]
         // Each connection has owner values of its own, so a release that is repeated on the next one frees nothing.
         case .releaseOnce: [ScriptChange(" \(LockClient.label)", " \(world.random.next())")]
+        case .returnOff: [ScriptChange("'blank_since'", "'other'", in: LockScripts.awaitReturn)]
+        case .tombstoneOff: [ScriptChange("':released:'", "':other:'", in: LockScripts.bury)]
+        case .missingCountsAsFinished:
+            [ScriptChange("return call('SISMEMBER', P .. ':hf:readers:'", "return false and call('SISMEMBER', P .. ''")]
         case .lostJobRunsAgain:
             [
                 ScriptChange(
@@ -131,7 +152,8 @@ enum Mutant: String, CaseIterable {
                     in: RunScripts.append)
             ]
         case .fenceOff, .releaseWithoutCompare, .rejoinAtOnce, .keyOff, .twoStepClaim, .answerOff,
-            .stoppingWorkerGoesOn, .unsyncedNodeVotes, .hastyLookUp, .lapseCountsAsEnd, .readsOff, .witnessOff:
+            .stoppingWorkerGoesOn, .unsyncedNodeVotes, .hastyLookUp, .lapseCountsAsEnd, .readsOff, .witnessOff,
+            .anyAddress, .twinsLast, .hastyInit, .tokensFromZero:
             []
         }
     }

@@ -60,6 +60,7 @@ struct RunSite: Sendable {
     /// One node is enough here, because the scenarios of locks test the quorum.
     func startLockNode() async throws {
         Server(at: "node")
+        try await NewServer.lasting.note(on: try main.client(of: "node"))
         _ = try await LockCluster.initialize(try LockClient.configuration(of: ["node"]), transport: main, runtime: main)
     }
 

@@ -113,6 +113,6 @@ final class Connection: ByteStream, @unchecked Sendable {
         guard !machine.cutUntil.isEmpty, let end = machine.cutUntil[host], end > world.now else {
             return inFlight[direction.rawValue].removeFirst()()
         }
-        world.at(end + (machine.resendsLate ? world.milliseconds(0...200).nanoseconds : 0)) { self.deliver(direction) }
+        world.at(end + world.milliseconds(0...200).nanoseconds) { self.deliver(direction) }
     }
 }

@@ -15,6 +15,7 @@ final class Server: @unchecked Sendable {
     let name: String
     var connections: [Connection] = []
     let syncsEveryWrite: Bool
+    private let ownName: String
     private let directory: String
     private var process: pid_t?
     private var control: Int32 = -1
@@ -25,11 +26,14 @@ final class Server: @unchecked Sendable {
     private let buffer: UnsafeMutableRawBufferPointer = .allocate(byteCount: 1 << 16, alignment: 1)
 
     /// Starts an empty server, to which `host` leads from now on.
+    /// - Parameter original: The server whose disk and settings it gets instead.
     @discardableResult
-    init(at host: String, syncsEveryWrite: Bool = true) {
+    init(at host: String, syncsEveryWrite: Bool = true, copying original: Server? = nil) {
         name = "\(host)#\(world.servers.count + 1)"
+        ownName = original?.ownName ?? "holdfast-\(name)"
         self.syncsEveryWrite = syncsEveryWrite
         directory = "\(world.directory)/\(world.servers.count)"
+        if let original { try? FileManager.default.copyItem(atPath: original.directory, toPath: directory) }
         world.servers.append(self)
         world.hosts[host] = self
         start()
@@ -130,7 +134,7 @@ final class Server: @unchecked Sendable {
             "port": "0", "unixsocket": socketPath, "dir": directory, "save": "", "logfile": "/dev/null",
             "appendonly": "yes", "appendfsync": syncsEveryWrite ? "always" : "no", "auto-aof-rewrite-percentage": "0",
             "jemalloc-bg-thread": "no", "maxclients": "200", "hz": "5", "dynamic-hz": "no", "databases": "1",
-            "syslog-ident": "holdfast-\(name)",
+            "syslog-ident": ownName,
         ]
         process = spawn(
             ["redis-server"] + settings.flatMap { ["--\($0)", $1] },

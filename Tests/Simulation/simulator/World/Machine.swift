@@ -15,8 +15,6 @@ final class Machine: Runtime, ByteTransport, @unchecked Sendable {
     /// By host: until when no packet passes, and until when packets are slow.
     var cutUntil: [String: Int64] = [:]
     var slowUntil: [String: Int64] = [:]
-    /// Whether packets that were held up come at any time, as TCP sends them again. A frozen server has them already.
-    var resendsLate: Bool = true
     /// The hosts that lead to other servers for this machine than for the world, as after a change in the DNS.
     var staleHosts: [String: Server] = [:]
     /// Whether the replies to this machine are dropped.
