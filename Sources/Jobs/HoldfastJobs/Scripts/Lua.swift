@@ -20,15 +20,15 @@ package enum Lua {
     ///   numbers that a script passes with 17 digits, which costs more than the rest of the command.
     ///
     /// It ends the script if the store has a later format; see ``StoreFormat``.
-    package static let basics: LuaFragment = basics(calling: "redis.call", needs: "")
+    package static let basics: LuaFragment = basics(calling: "redis.call")
 
     /// The prelude of a script that no broken key may stop: its `call` is `lenient`.
     static let lenientPrelude: LuaFragment = LuaFragment(
-        LuaText([lenientCall, basics(calling: "lenient", needs: "lenient"), jobBasics]))
+        LuaText([lenientCall, basics(calling: "lenient"), jobBasics]))
 
-    private static func basics(calling function: String, needs: String) -> LuaFragment {
+    private static func basics(calling function: String) -> LuaFragment {
         LuaFragment(
-            needs: needs, defines: "P call T SEC USEC NOW field written int", names: names,
+            defines: "P call T SEC USEC NOW field written int", names: names,
             """
             local P = $prefix
             local call = \(function)
