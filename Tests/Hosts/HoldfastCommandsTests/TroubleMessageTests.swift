@@ -43,8 +43,8 @@ import Testing
             """
             "$HF" enqueue q f --id a; "$HF" enqueue q f --id b --depends-on - <<<a; "$HF" job delete a
             "$HF" enqueue q f --id c --at 2030-01-01T00:00:00.123Z; "$HF" job show c
-            for id in b c; do "$HF" job wait $id 2>$id & until test -s $id; do sleep 0.05; done; kill $!; done; cat b c
-            """, says: "00:00:00.123Z", "depends on a, which no longer exists", "due at 2030-01-01")
+            "$HF" job wait b; "$HF" job wait c 2>c & until test -s c; do sleep 0.05; done; kill $!; cat c
+            """, says: "00:00:00.123Z", "a is gone without a success", "due at 2030-01-01")
     }
 
     @Test func aPickleIsNamed() async throws {
@@ -246,10 +246,11 @@ import Testing
             nodes: 1,
             """
             node=$(sed -n 's/^port //p' node-1/redis.conf); r replicaof 127.0.0.1 "$node"
-            "$HF" cluster init --nodes "redis://127.0.0.1:$node,$url"; echo "keys: $(redis-cli -p "$node" dbsize)"
+            "$HF" cluster init --nodes "redis://127.0.0.1:$node,$url"
+            echo "record: $(redis-cli -p "$node" exists holdfast:node)"
             r config set replica-serve-stale-data no; r replicaof 127.0.0.1 "${url##*:}"
             "$HF" cluster doctor --nodes "$url"; r replicaof no one
-            """, says: "is a replica: every node", "keys: 0", "MASTERDOWN", "Wait, and look again")
+            """, says: "is a replica: every node", "record: 0", "MASTERDOWN", "Wait, and look again")
     }
 
     @Test func aJobOfPythonIsOnlyAskedToStop() async throws {

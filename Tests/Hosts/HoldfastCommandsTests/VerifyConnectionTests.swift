@@ -116,7 +116,7 @@ struct VerifyConnectionTests {
             _ = try await client.send(RedisCommand("SET", "session:9", "data"))
             let outcome = try await holdfast(["verify"] + nodes)
             #expect(outcome.status == .exited(2), "\(outcome)")
-            #expect(outcome.error.contains("node-2: it keeps 2 keys, such as 'session:9'"), "\(outcome.error)")
+            #expect(outcome.error.contains("node-2: it keeps 3 keys, such as 'session:9'"), "\(outcome.error)")
             let left = try await client.send(RedisCommand("KEYS", "*verify*").idempotent).array
             await client.close()
             #expect(left?.isEmpty == true)

@@ -92,6 +92,7 @@ import Testing
             let jobs = try (0..<count).map { try NewJob("f", $0) }
             let refusal = await #expect(throws: JobsError.self) { try await queue.enqueue(jobs) }
             #expect(refusal?.redis?.message.contains(key) == true)
+            try await redis.client.send(RedisCommand("DEL", "rq:hf:format"))
             #expect(try await redis.text("DBSIZE") == "1")
             try await redis.client.send(RedisCommand("DEL", RedisArgument(key)))
         }
@@ -105,18 +106,25 @@ import Testing
             let refusal = await #expect(throws: JobsError.self) { try await queue.enqueue(jobs) }
             #expect(refusal?.redis?.serverPrefix == "OOM")
             try await redis.client.send(RedisCommand("CONFIG", "SET", "maxmemory", "0"))
+            try await redis.client.send(RedisCommand("DEL", "rq:hf:format"))
             #expect(try await redis.text("DBSIZE") == "0")
         }
     }
 
-    @Test func aBatchOfNewIDsCostsOneCommandAJob() async throws {
+    /// An id that the caller has chosen is also looked up and noted, so that it outlives the record.
+    @Test(arguments: [(false, 1), (true, 6)]) func aBatchOfNewIDsCostsFewCommandsAJob(_ isChosen: Bool, _ each: Int)
+        async throws
+    {
         try await withRedis { redis in
             let queue = try redis.queue("q")
+            var jobs = try (0..<200).map { try NewJob("f", options: [.id(JobID("j\($0)"))]) }
+            for index in jobs.indices { jobs[index].options.isIDChosen = isChosen }
+            try await queue.enqueue("first")
             try await redis.client.send(RedisCommand("CONFIG", "RESETSTAT"))
-            try await queue.enqueue(try (0..<200).map { try NewJob("f", options: [.id(JobID("j\($0)"))]) })
+            try await queue.enqueue(jobs)
             let commands = try await redis.commands()
-            // The call itself, the time, a test of the ids and of two keys, and two for the queue.
-            #expect(commands <= 200 + 7, "\(commands) commands to enqueue 200 jobs")
+            // The call itself, the time, the format, a test of the ids and of two keys, and two for the queue.
+            #expect(commands <= 200 * each + 8, "\(commands) commands to enqueue 200 jobs")
         }
     }
 }
