@@ -80,7 +80,7 @@ enum AdmissionRule {
     }
 
     static let supersededReason: String =
-        "another server has taken its place: this one returns if the place's address keeps leading to it, or with "
+        "another server has taken its place: use that one's address, or let this one return with "
         + "'holdfast cluster admit'"
 
     /// Whether a node is one of the cluster's voters. The place counts, too, because a server that is listed twice is
