@@ -45,7 +45,7 @@ extension JobScripts {
             local hash, out = $key.job(job), {}
             if redis.call('EXISTS', hash) == 0 then return $reply.missing end
             local function stop(one, ours)
-              local keep = span(field(hash, $field.failureTTL), 31536000)
+              local keep = $failureKeep(hash)
               evict(job, one, ours)
               redis.call('HSET', hash, $field.status, $status.stopped, $field.endedAt, ISO, $field.completedBy, one.id)
               redis.call('ZADD', $key.failed(one.queue), keep < 0 and keep or SEC + keep, job)

@@ -74,7 +74,7 @@ extension JobScripts {
         end
         """)
 
-    /// What a take undoes in the record of a job that has had an earlier life.
+    /// A take clears the expiry, the end and the counters that an earlier execution or job has left in the record.
     private static let renewing: LuaFragment = LuaFragment(
         needs: "P call ended", defines: "renew recount", names: takeNames + choosing.lists,
         """

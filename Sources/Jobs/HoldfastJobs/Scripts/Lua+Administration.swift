@@ -72,7 +72,7 @@ extension Lua {
         forsake(job)
         redis.call('HSET', hash, $field.status, $status.canceled)
         local enqueued, waiting, entries = settle(job, frees)
-        local keep = span(field(hash, $field.failureTTL), 31536000)
+        local keep = $failureKeep(hash)
         if keep ~= 0 then redis.call('ZADD', $key.canceled(queue), SEC, job) end
         if keep > 0 then redis.call('ZADD', $key.expiring(queue), int(SEC + keep + 1), job) end
         retain(job, keep, false)

@@ -9,6 +9,7 @@ extension Lua {
         .cases("executionField", of: ExecutionField.self), .cases("workerField", of: WorkerField.self),
         .cases("limitField", of: LimitField.self), .constants("resultType", resultTypes),
         .macros(["prefix": "ARGV[1]", "isCluster": "KEYS[1]", "isNegative": "string.byte(@1) == \(UInt8(ascii: "-"))"]),
+        .macros(["failureKeep": "span(field(@1, $field.failureTTL), 31536000)"]),
         .notes([
             "isCluster": "Only a client of a Redis Cluster declares a key.",
             "field.startedAt": "Empty until the job starts, also if Python has used an ended job's id again.",

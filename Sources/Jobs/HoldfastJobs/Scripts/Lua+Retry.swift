@@ -76,7 +76,7 @@ extension Lua {
         """
         local function fail(queue, job, worker, execution, started, failure, refused)
           local hash = $key.job(job)
-          local keep = span(field(hash, $field.failureTTL), 31536000)
+          local keep = $failureKeep(hash)
           call('HSET', hash, $field.status, $status.failed, $field.endedAt, ISO, $field.completedBy, execution)
           call('ZADD', $key.failed(queue), keep < 0 and keep or SEC + keep, job)
           record(job, keep, $resultField.type, $resultType.failed, $resultField.worker, worker, $resultField.failure, $

@@ -1,5 +1,5 @@
 import HoldfastRedis
-import HoldfastRuntime
+import TestWorld
 import Testing
 
 @testable import HoldfastJobs
@@ -12,9 +12,9 @@ import Testing
             let usual = try await queue.enqueue("f")
             for id in [brief, usual] { try await JobAdministration(redis.client).cancel(id) }
             #expect(try await redis.text("TTL", "rq:job:\(usual)").flatMap { Int($0) } ?? 0 > 31_000_000)
-            while try await queue.counts().canceled > 1 {
+            try await eventually {
                 try await redis.client.run(JobScripts.repair, keys: [], arguments: ["rq", 10, 5, "", "q"])
-                try await redis.client.runtime.sleep(for: .milliseconds(100))
+                return try await queue.counts().canceled <= 1
             }
             #expect(try await queue.fetch(brief) == nil)
             #expect(try await queue.fetch(usual)?.status == .canceled)
