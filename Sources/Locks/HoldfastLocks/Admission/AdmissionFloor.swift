@@ -29,13 +29,19 @@ public enum AdmissionFloor: Sendable, Hashable {
     }
 }
 
+extension RedisReply {
+    /// The reply to TIME; nil if it has another shape.
+    var time: WallTime? {
+        guard let parts = array, parts.count == 2, let seconds = parts[0].integer, let microseconds = parts[1].integer,
+            (0...1 << 40).contains(seconds), (0..<1_000_000).contains(microseconds)
+        else { return nil }
+        return WallTime(microseconds: seconds * 1_000_000 + microseconds)
+    }
+}
+
 extension RedisClient {
     /// The server's time; nil if it tells none.
-    func time() async throws(RedisError) -> WallTime? {
-        let time: [Int64] = try await send(RedisCommand("TIME").idempotent).array?.compactMap(\.integer) ?? []
-        guard time.count == 2, (0...1 << 40).contains(time[0]), (0..<1_000_000).contains(time[1]) else { return nil }
-        return WallTime(microseconds: time[0] * 1_000_000 + time[1])
-    }
+    func time() async throws(RedisError) -> WallTime? { try await send(RedisCommand("TIME").idempotent).time }
 
     /// The number of ``AdmissionFloor/fromClock`` at this server.
     func clockFloor(_ runtime: any Runtime) async throws(RedisError) -> Result<Int64, OperatorAdmission.Refusal> {

@@ -72,7 +72,8 @@ final class NodeAdmitter: Admitter {
             checked[place].facts.syncsEveryWrite = await checked[place].node.client.syncsEveryWrite()
             checked[place].facts.ownName = await checked[place].node.client.ownName()
             if !checked[place].facts.record.hasLineage {
-                checked[place].facts.isUsedOtherwise = await checked[place].node.client.isUsedOtherwise(keys)
+                checked[place].facts.isUsedOtherwise = await checked[place].node.client.isUsedOtherwise(
+                    keys, name: checked[place].facts.ownName)
             }
         }
         let all = checked.map(\.facts)

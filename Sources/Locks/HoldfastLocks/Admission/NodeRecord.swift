@@ -44,7 +44,7 @@ struct NodeRecord: Sendable {
     /// The ``Membership`` as it is stored.
     var membersText = ""
     var secondServer: SecondServer?
-    var addresses: Addresses = Addresses()
+    var addresses = Addresses()
 
     /// A client's report that it still reaches a superseded server.
     struct SecondServer: Sendable, Hashable {

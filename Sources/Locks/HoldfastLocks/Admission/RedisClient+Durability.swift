@@ -40,8 +40,9 @@ extension RedisClient {
     }
 
     /// Whether the server seems to be another program's: it has a key without the prefix, and no lock node's name.
-    func isUsedOtherwise(_ keys: LockKeys) async -> Bool {
-        guard await ownName().isEmpty, let key = try? await send(RedisCommand("RANDOMKEY").idempotent).bytes else {
+    /// - Parameter name: Its ``ownName()``.
+    func isUsedOtherwise(_ keys: LockKeys, name: String) async -> Bool {
+        guard name.isEmpty, let key = try? await send(RedisCommand("RANDOMKEY").idempotent).bytes else {
             return false
         }
         return !key.starts(with: keys.prefix.utf8)

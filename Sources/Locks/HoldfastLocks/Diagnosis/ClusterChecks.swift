@@ -40,7 +40,7 @@ struct ClusterChecks {
         let twins = groups.values.filter { $0.count > 1 }.sorted { $0[0].index < $1[0].index }
         if twins.isEmpty { return findings.ok(.identity, "every listed node is a server of its own") }
         for group in twins {
-            let names = group.map { "\(NodeName.of($0.index))" }.joined(separator: " and ")
+            let names = group.map { NodeName.of($0.index) }.joined(separator: " and ")
             findings.add(
                 .error, .identity, "\(names) are the same server",
                 why: "a majority could then consist of too few servers",

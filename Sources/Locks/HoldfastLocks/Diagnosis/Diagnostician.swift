@@ -28,7 +28,8 @@ struct Diagnostician {
         together.run()
         findings += together.findings.all
         return Diagnosis(
-            nodes: facts.indices.map { summary($0, verdicts[$0], waits[$0]) }, findings: findings, cluster: cluster,
+            nodes: facts.indices.map { summary($0, verdicts[$0], waits[$0], in: cluster) }, findings: findings,
+            cluster: cluster,
             majority: Quorum(nodes: facts.count).majority)
     }
 
@@ -37,11 +38,13 @@ struct Diagnostician {
         return try? OperatorAdmission.descriptor(in: records, listed: facts.count).get()
     }
 
-    private func summary(_ place: Int, _ verdict: AdmissionRule.Verdict?, _ waits: Duration?) -> Diagnosis.Node {
+    private func summary(
+        _ place: Int, _ verdict: AdmissionRule.Verdict?, _ waits: Duration?, in cluster: ClusterDescriptor?
+    ) -> Diagnosis.Node {
         let facts = facts[place]
         var node = Diagnosis.Node(index: facts.index, server: facts.configuration.address.description)
         node.failure = facts.isPresent ? nil : (facts.failure ?? facts.interruption)?.message
-        let members = self.facts.compactMap(\.record).filter { $0.descriptor != nil && $0.descriptor == shownCluster }
+        let members = self.facts.compactMap(\.record).filter { $0.descriptor != nil && $0.descriptor == cluster }
         node.addresses = Set(members.flatMap { $0.addresses[place] }).sorted()
         node.version = facts.version
         node.uptime = facts.server.map { max($0.uptime, .zero) }

@@ -49,7 +49,9 @@ struct NodeExaminer: Sendable {
             facts.evictionHazard = await client.evictionHazard()
             facts.syncsEveryWrite = await client.syncsEveryWrite()
             facts.ownName = await client.ownName()
-            facts.isUsedOtherwise = await client.isUsedOtherwise(keys)
+            if facts.record?.hasLineage == false {
+                facts.isUsedOtherwise = await client.isUsedOtherwise(keys, name: facts.ownName)
+            }
             try await tryScripts(&facts)
             if facts.scriptFailure == nil { try await count(&facts) }
             try await readClock(&facts)
@@ -78,11 +80,8 @@ struct NodeExaminer: Sendable {
             let reply = try await ask("TIME")
             let took = sent.duration(to: runtime.now)
             facts.roundTrips.append(took)
-            guard let parts = reply?.array, parts.count == 2, let seconds = parts[0].integer,
-                let microseconds = parts[1].integer, (0...1 << 40).contains(seconds),
-                (0..<1_000_000).contains(microseconds)
-            else { continue }
-            let ahead = Duration.microseconds(seconds * 1_000_000 + microseconds - wall.microseconds) - took / 2
+            guard let time = reply?.time else { continue }
+            let ahead = Duration.microseconds(time.microseconds - wall.microseconds) - took / 2
             if best.map({ took / 2 < $0.uncertainty }) ?? true { best = .init(ahead: ahead, uncertainty: took / 2) }
         }
         if let best { facts.clocks.append(best) }
