@@ -68,8 +68,12 @@ private struct Delay: Error, Equatable {
                     try await fixture.runs.decide("r:1:0", RunDecision(.deny(reason: "gone"), by: "eve"))
                 }
                 try await fixture.until(.completed)
-                let left = try await callbacks.counts()
-                #expect(left.deferred == 0 && left.scheduled == 0 && left.failed == 0)
+                // The worker deletes the followers after the write that completes the run.
+                try await eventually {
+                    let left = try await callbacks.counts()
+                    return left.deferred + left.scheduled + left.queued + left.started == 0
+                }
+                #expect(try await callbacks.counts().failed == 0)
             }
         }
     }
