@@ -24,6 +24,7 @@ public final class LockCluster: Sendable {
     let turns: TurnChannel
     let rejoinPause: RejoinPause = RejoinPause()
     let localQueue = LocalLockQueue()
+    let ticketLimiter = TicketLimiter()
     let meters: LockMeters
     let spans: LockSpans
     /// What follows the random part of every owner value.

@@ -9,6 +9,7 @@ struct LockWaiter: Sendable {
     private let began: Instant
     private let attempt: LockCluster.Attempt
     private let signal: TurnSignal
+    private let entry: TicketLimiter.Entry
 
     init(
         _ cluster: LockCluster, _ request: LockRequest, _ wait: LockWait, _ began: Instant,
@@ -20,9 +21,14 @@ struct LockWaiter: Sendable {
         self.began = began
         self.attempt = attempt
         signal = TurnSignal(cluster.quorum, cluster.strand)
+        // The local queue limits those who wait for one name, and a durable call returns to its old rank.
+        entry = TicketLimiter.Entry(names: request.names.count > 1 && request.waiter == nil ? request.names : [])
     }
 
     func run(after first: LockError) async -> Result<Lease, LockError> {
+        let limit = wait.remaining(since: began, now: cluster.runtime.now)
+        await cluster.ticketLimiter.enter(entry, atMost: limit, cluster.strand)
+        defer { cluster.ticketLimiter.leave(entry) }
         let ticket = cluster.turns.ticket(
             request.mode, label: request.label ?? cluster.configuration.label, signal: signal)
         defer { cluster.turns.discard(ticket) }
@@ -84,6 +90,7 @@ struct LockWaiter: Sendable {
                 }
                 step = waiting.woke(isCalled: reports.isCalled, at: runtime.now)
             case .leave(let pause):
+                cluster.ticketLimiter.admitAll(behind: entry)
                 withdraw()
                 if isQueued { cluster.submit(requests.leave(wakesNext: true), to: all) }
                 isQueued = false

@@ -185,6 +185,47 @@ import Testing
         }
     }
 
+    @Test func tasksThatShareOneOfTheirNamesKeepTwoTickets() async throws {
+        try await withClients(1) { stage, clients in
+            let (held, lengths) = (try await hold(stage.name, stage), Order())
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for number in 0..<20 {
+                    group.addTask {
+                        let names = [stage.name, try LockName("own-\(number)")]
+                        try await clients[0].withLocks(names, ttl: .ample, wait: .forever) { _ in
+                            let waiters = try await LockCluster.held(stage.configuration).waiters
+                            lengths.add(waiters.count { $0.name == stage.name })
+                        }
+                    }
+                }
+                try await stage.locks.expectLine(2, for: stage.name)
+                await stage.locks.release(held)
+                try await group.waitForAll()
+            }
+            // The holder's own ticket may still be on its way out.
+            #expect(lengths.all.count == 20 && lengths.all.allSatisfy { $0 <= 3 })
+        }
+    }
+
+    @Test func aHolderIsNotKeptBehindTheTicketsOfTasksThatWaitForIt() async throws {
+        try await withClients(1, lifetime: .seconds(1)) { stage, clients in
+            let (locks, shared) = (clients[0], stage.name)
+            let (first, second) = (try LockName("first"), try LockName("second"))
+            let outer = try await stage.locks.acquire(all: [first, second], ttl: ttl, wait: .forever)
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                for own in [first, second] {
+                    group.addTask { try await locks.withLocks([shared, own], ttl: .ample, wait: .forever) { _ in } }
+                }
+                try await stage.locks.expectLine(2, for: shared)
+                let inner = try await locks.acquire(all: [shared, LockName("third")], ttl: ttl, wait: .forever)
+                #expect(outer.isValid)
+                await locks.release(inner)
+                await stage.locks.release(outer)
+                try await group.waitForAll()
+            }
+        }
+    }
+
     @Test func readersOfOneProcessShareATurn() async throws {
         try await withClients(2) { stage, clients in
             let (name, inside) = (stage.name, Tally())
