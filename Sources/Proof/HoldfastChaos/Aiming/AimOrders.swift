@@ -10,6 +10,7 @@ import HoldfastProcess
 /// | `claims/WORKER@…` | what a worker of RQ or Celery has taken |
 /// | `abandoned/WORKER@…` | the claims of a worker that was killed or paused, which the others hand on |
 /// | `census/PID` | a worker of RQ or Celery tells its ``Backlog/Answer`` here, while the file `census-wanted` exists |
+/// | `delayed/ID` | a task of Celery that no worker has received; the file's time says when it is due |
 ///
 /// Zero bytes separate the entries of a list.
 package struct AimOrders: Sendable {
@@ -20,12 +21,16 @@ package struct AimOrders: Sendable {
 
     /// The variables that switch on the probes of a worker.
     package var workerVariables: [String: String] {
+        loadVariables.merging(["HOLDFAST_CHAOS_PROBE": "\(run)/probe"]) { $1 }
+    }
+
+    var loadVariables: [String: String] {
         let path = ["\(run)/probe", Environment.variable("PYTHONPATH") ?? ""].filter { !$0.isEmpty }
-        return ["HOLDFAST_CHAOS_PROBE": "\(run)/probe", "PYTHONPATH": path.joined(separator: ":")]
+        return ["PYTHONPATH": path.joined(separator: ":")]
     }
 
     package func prepare() throws {
-        for folder in ["probe", "orders/aims", "orders/claims", "orders/abandoned", "orders/census"] {
+        for folder in ["probe", "orders/aims", "orders/claims", "orders/abandoned", "orders/census", "orders/delayed"] {
             try FileManager.default.createDirectory(atPath: "\(run)/\(folder)", withIntermediateDirectories: true)
         }
         try Data(PackageResources.holdfast_probe_py).write(to: URL(filePath: "\(run)/probe/holdfast_probe.py"))

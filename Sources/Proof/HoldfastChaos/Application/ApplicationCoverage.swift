@@ -37,6 +37,12 @@ struct ApplicationCoverage {
                     "the inside of \($0), where chaos has seen no effect: call chaosPoint after each one"
                 })
         }
+        if !aims.isEmpty, !log.hasProbes, !log.hasLocks {
+            checklist.add(untested: [
+                "the work of workers that chaos cannot observe. Keep PYTHONPATH for those of RQ and Celery. For others, "
+                    + "give the faults 'points: [any]', and let your check look for lost work"
+            ])
+        }
         return checklist.tested == 0 && checklist.untested.isEmpty ? nil : checklist
     }
 

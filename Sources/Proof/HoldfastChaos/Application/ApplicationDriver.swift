@@ -51,8 +51,11 @@ actor ApplicationDriver: WorkloadDriver {
         history: HistoryWriter, runtime: any Runtime
     ) throws {
         self.application = application
-        command = {
-            application.command($0, as: $1, run: directory, nodes: ground.nodeURLs, store: ground.store, seed: seed)
+        command = { line, name in
+            // The probe of the load notes the tasks that Celery is to run later.
+            application.command(
+                line, as: name, run: directory, nodes: ground.nodeURLs, store: ground.store, seed: seed,
+                adding: name == "load" ? AimOrders(run: directory).loadVariables : [:])
         }
         var generator = SeededGenerator(seed: seed)
         operations = application.operations.shuffled(using: &generator)

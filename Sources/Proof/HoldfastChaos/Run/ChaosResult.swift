@@ -62,6 +62,10 @@ package struct ChaosResult: Sendable, Hashable, Codable {
         judgements =
             Self.judge(history, scenario, isDrained: isDrained, faults)
             + [Self.judgeWork(history, isDrained: isDrained, progress, stuck: workersStuck), Self.judgeFaults(faults)]
+        // Empty queues show nothing about work that nobody has seen.
+        if scenario.application != nil, progress.asked == 0 {
+            judgements.removeAll { $0.guarantee == Self.workIsDone && $0.verdict == .valid }
+        }
         verdict = judgements.map(\.verdict).combined
         guard scenario.application != nil else { return }
         let places = ApplicationCoverage(WorkLog(history), of: scenario, aims: aims, laterJobs: progress.laterJobs)

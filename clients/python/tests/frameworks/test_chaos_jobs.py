@@ -17,7 +17,7 @@ OURS = "exec $HOLDFAST_PROGRAM worker default --python shop --allow-pickle --lea
 KILL = {"fault": "kill", "on": "worker", "at": ["1s"]}
 
 SHOP = """
-import datetime, os, sys, time, uuid
+import datetime, os, subprocess, sys, time, uuid
 import redis
 
 store = redis.Redis.from_url(os.environ["HOLDFAST_STORE"])
@@ -53,6 +53,12 @@ def retried_later(order):
         raise task.retry(countdown=8)
     store.rpush(order, "charge")
 
+def converted(order):
+    if not os.path.exists(order):
+        subprocess.run(["sh", "-c", '{ echo begin; sleep 0.3; echo end; } > "$0"', order], check=True)
+    if "end" in open(order).read():
+        right(order)
+
 def reminded(order):
     right(order)
     rq.Queue(connection=store).enqueue_in(datetime.timedelta(days=1), "shop.right", order)
@@ -65,7 +71,7 @@ if os.environ["LIBRARY"] == "celery":
 else:
     import rq
     def enqueue(order):
-        retry = rq.Retry(3) if os.environ["RETRY"] else None
+        retry = rq.Retry(3, interval=int(os.environ["RETRY"] == "later")) if os.environ["RETRY"] else None
         rq.Queue(connection=store).enqueue("shop." + os.environ["JOB"], order, retry=retry)
 
 def load():
@@ -253,6 +259,42 @@ def test_the_check_waits_for_a_scheduled_retry(chaos, pool):
     worker = f"{WORKERS['celery']} --pool {pool}"
     result = chaos("retried_later", [KILL | {"points": ["job.effected"]}], "celery", worker=worker)
     assert "ended execution 3" in story(result)
+
+
+def test_a_kill_falls_into_a_program_that_writes_a_file(chaos):
+    assert "in converted, while its program runs" in story(chaos("converted", [KILL]))
+
+
+def test_another_worker_takes_over_the_scheduler_of_rq(chaos):
+    faults = [KILL | {"at": ["1s", "3s", "5s"], "points": ["job.effected"]}]
+    worker = f"{WORKERS['rq']} --with-scheduler"
+    result = chaos("right", faults, retry="later", worker=worker, options=["--seconds", "6"])
+    assert result["verdict"] == "valid", result["rows"]
+
+
+@pytest.mark.parametrize(
+    ("library", "loss"),
+    [
+        ("rq", "rq.Queue(connection=store).create_job('shop.right', status='deferred').save()"),
+        ("celery", "task.apply_async(['order-0'], countdown=1, queue='unseen')"),
+    ],
+)
+def test_a_job_outside_the_queues_is_not_done(chaos, tmp_path, library, loss):
+    load = f'python -c "from shop import *; {loss}; load()"'
+    subprocess.run([Path(__file__).parents[4] / "scripts/venv.sh", "celery"], check=True)
+    application = {"worker": WORKERS[library], "load": load, "check": "true"}
+    scenario = {"about": "A lost job.", "application": application, "faults": [KILL], "topology": {"nodes": 0}}
+    (tmp_path / "chaos.yml").write_text(json.dumps(scenario | {"budget": {"seconds": 4, "drain": "15s"}}))
+    rows = chaos.call("run", "chaos.yml", "--accept-partial", job="right", library=library)["rows"]
+    assert "the broker still has 1 job" in rows[WORK]["doubt"], rows
+
+
+def test_nothing_is_claimed_about_workers_that_chaos_cannot_observe(chaos):
+    commands = {"worker": 'exec redis-cli -u "$HOLDFAST_STORE" BRPOP nothing 0', "load": "sleep 600", "check": "true"}
+    result = chaos("right", [KILL], **commands)
+    assert result["verdict"] == "unknown" and "cannot observe" in result["rows"][PLACES]["doubt"], result
+    result = chaos("right", [KILL | {"points": ["any"]}], **commands)
+    assert result["verdict"] == "valid" and WORK not in result["rows"], result
 
 
 def test_a_job_that_stays_in_its_queue_leaves_no_verdict(chaos, tmp_path):

@@ -11,7 +11,9 @@ import io
 import json
 import os
 import signal
+import stat
 import sys
+import threading
 import time
 from collections.abc import Callable, Iterator
 from contextvars import ContextVar
@@ -38,6 +40,7 @@ _C_EFFECTS: dict[str, str] = {
 _C_FILE_USES: frozenset[str] = frozenset({"flush", "close", "__exit__", "stat", "access", "listdir"})
 # Database drivers may do their I/O in code that a profile function cannot see.
 _DRIVER_EFFECTS: frozenset[str] = frozenset({"execute", "executemany", "commit"})
+_INSIDE_PROGRAM: str = ", while its program runs"
 # These modules call the job or the step, and these packages begin a task or a thread. The user's stack ends there.
 _ENTRANCES: frozenset[str] = frozenset({__name__, "sitecustomize", "holdfast_agents._chaos"})
 _SCHEDULERS: frozenset[str] = frozenset({"asyncio", "threading"})
@@ -120,6 +123,7 @@ class Trace:
         self._has_stopped = False
         self._last_line = ""
         self._is_over = False
+        self._program_watch: threading.Thread | None = None
 
     def __enter__(self) -> Trace:
         self._outer = _current.get()
@@ -161,6 +165,8 @@ class Trace:
                 if name in _C_EFFECTS and (effect := self._effect_of(callee, frame)) is not None:
                     self._before_effect(frame, effect)
                     self._effect = effect
+                    if effect.kind == "a program":
+                        self._pass(frame, _INSIDE_PROGRAM)
 
     def _is_own(self, frame: FrameType) -> bool:
         package, file = _package(frame), frame.f_code.co_filename
@@ -212,14 +218,55 @@ class Trace:
             self._obey(place, place)
 
     def _obey(self, place: str, description: str) -> None:
+        if self._program_watch is not None:
+            self._program_watch.join()
         if self._has_stopped:
             return
         for order in (ORDERS / "aims").iterdir():
             if place in _entries(order) and self._id not in _entries(ORDERS / "spared") and take(order):
                 self._has_stopped = True
-                record("reached", order.name, self._id, place, description, os.getpid())
-                signal.raise_signal(signal.SIGSTOP)
+                self._stop(order.name, place, description)
                 return
+
+    def _stop(self, order: str, place: str, description: str) -> None:
+        def stop(others: set[Path] | None = None) -> None:
+            if others is not None:
+                _await_write(others)
+            record("reached", order, self._id, place, description, os.getpid())
+            signal.raise_signal(signal.SIGSTOP)
+
+        if place.endswith(_INSIDE_PROGRAM):
+            self._program_watch = threading.Thread(target=stop, args=[_descendants(Path("/proc/self"))])
+            self._program_watch.start()
+        else:
+            stop()
+
+
+def _descendants(process: Path) -> set[Path]:
+    found: set[Path] = set()
+    with contextlib.suppress(OSError):
+        for listing in process.glob("task/*/children"):
+            for pid in listing.read_text().split():
+                found |= {Path("/proc", pid), *_descendants(Path("/proc", pid))}
+    return found
+
+
+def _await_write(others: set[Path]) -> None:
+    """Returns when a new process has begun to write a file, when all such have ended, or after ten seconds."""
+    log = os.fstat(2)
+    has_begun = False
+    began = time.monotonic()
+    while (waited := time.monotonic() - began) < 10:
+        programs = _descendants(Path("/proc/self")) - others
+        if not programs and (has_begun or waited > 0.5):
+            return
+        has_begun = bool(programs)
+        with contextlib.suppress(OSError):
+            for link in (link for program in programs for link in (program / "fd").iterdir()):
+                is_written = link.lstat().st_mode & stat.S_IWUSR and link.is_file() and link.stat().st_size > 0
+                if is_written and not os.path.samestat(link.stat(), log):
+                    return
+        time.sleep(0.002)
 
 
 def _outside_transports(frame: FrameType) -> FrameType:

@@ -10,6 +10,7 @@ At the end of a run, each worker tells what its broker still has.
 from __future__ import annotations
 
 import contextlib
+import datetime
 import functools
 import importlib.machinery
 import importlib.util
@@ -28,6 +29,8 @@ _EARLY_ACK: str = "Celery acknowledges a task before it runs: give the task acks
 _NO_TIMEOUT: str = "this broker keeps a task for its worker as long as the connection lasts"
 # The score of an abandoned job in RQ's registry of started jobs, where a score is the time at which the job expires.
 _LONG_AGO: int = 1
+# With these statuses nobody expects a job to run.
+_RQ_RESTS: tuple[bytes, ...] = (b"created", b"finished", b"failed", b"stopped", b"canceled")
 
 
 def _claim(kind: str, id: str) -> Path:
@@ -70,15 +73,36 @@ def _expire_abandoned_jobs(worker: Any) -> bool:
 
 
 def _count_rq_jobs(worker: Any) -> tuple[int, dict[str, float]]:
-    open_jobs = 0
-    scheduled: dict[str, float] = {}
-    for queue in worker.queues:
-        with worker.connection.pipeline() as pipeline:
-            pipeline.llen(queue.key).zcard(queue.started_job_registry.key)
-            queued, started, later = pipeline.zrange(queue.scheduled_job_registry.key, 0, -1, withscores=True).execute()
-        open_jobs += queued + started
-        scheduled.update((id.decode(), due) for id, due in later)
-    return open_jobs, scheduled
+    """Reads the record of each job, because RQ also holds jobs outside its queues, and may lose them there."""
+    connection = worker.connection
+    keys = list(set(connection.scan_iter("rq:job:*", count=1000, _type="hash")))
+    with connection.pipeline() as pipeline:
+        for key in keys:
+            pipeline.hmget(key, "origin", "status")
+        for queue in worker.queues:
+            pipeline.zrange(queue.scheduled_job_registry.key, 0, -1, withscores=True)
+        replies = pipeline.execute()
+    records = {key.removeprefix(b"rq:job:"): reply for key, reply in zip(keys, replies, strict=False)}
+    scheduled = {id.decode(): due for later in replies[len(keys) :] for id, due in later}
+    served = {queue.name.encode() for queue in worker.queues}
+
+    def is_open(id: bytes, status: bytes) -> bool:
+        if status != b"deferred":
+            return status not in _RQ_RESTS and id.decode() not in scheduled
+        # As long as a dependency has not succeeded, that one counts.
+        dependencies = connection.smembers(b"rq:job:%b:dependencies" % id)
+        return all(records[one][1] == b"finished" for one in dependencies if one in records)
+
+    return sum(origin in served and is_open(id, status) for id, (origin, status) in records.items()), scheduled
+
+
+def _take_over_scheduler(worker: Any) -> None:
+    if getattr(worker, "scheduler", None) is None:
+        return
+    for file, key in _abandoned("scheduler"):
+        if probe.take(file):
+            worker.connection.delete(key)
+            worker.scheduler.acquire_locks(auto_start=True)
 
 
 def _connect_rq(rq: Any) -> None:
@@ -103,9 +127,19 @@ def _connect_rq(rq: Any) -> None:
 
     def between_jobs(worker: Any) -> bool:
         probe.answer_census(functools.partial(_count_rq_jobs, worker))
-        return _expire_abandoned_jobs(worker) or is_due(worker)
+        _take_over_scheduler(worker)
+        # A worker that dies just after it has taken a job leaves it in such a list, until RQ's maintenance.
+        held = [f"{queue.key}:intermediate" for queue in worker.queues]
+        return _expire_abandoned_jobs(worker) or is_due(worker) or bool(held and worker.connection.exists(*held))
 
     maintainer.should_run_maintenance_tasks = property(between_jobs)
+
+    @_wrap(importlib.import_module("rq.scheduler").RQScheduler, "acquire_locks")
+    def acquire_locks(original: Any, scheduler: Any, *args: Any, **kwargs: Any) -> Any:
+        names = original(scheduler, *args, **kwargs)
+        for key in map(scheduler.get_locking_key, names):
+            _claim("scheduler", key).write_text(key)
+        return names
 
     @_wrap(owner("perform_job"), "perform_job")
     def perform_job(original: Any, worker: Any, job: Any, *args: Any, **kwargs: Any) -> Any:
@@ -180,7 +214,36 @@ class _CeleryWatch:
         reserved = set(sys.modules["celery.worker.state"].reserved_requests)
         waiting = [request for request in list(self._received) if not request.acknowledged and request not in reserved]
         scheduled = {request.id: request.eta.timestamp() for request in waiting if request.eta}
+        for file in (probe.ORDERS / "delayed").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                scheduled[bytes.fromhex(file.name.partition("-")[0]).decode()] = file.stat().st_mtime
         return open_jobs + len(reserved) + sum(not request.eta for request in waiting), scheduled
+
+
+def _follow_delayed_tasks(signals: Any) -> None:
+    """A broker may keep a task with an ETA where no worker sees it, as RabbitMQ does for quorum queues."""
+
+    def file(id: str, retries: int | None, folder: str = "delayed") -> Path:
+        return Path(probe.ORDERS, folder, f"{id.encode().hex()[:200]}-{retries or 0}")
+
+    def prepare(headers: Any, **_: Any) -> None:
+        if headers.get("eta"):
+            due = datetime.datetime.fromisoformat(headers["eta"]).timestamp()
+            (draft := file(headers["id"], headers.get("retries"), "")).touch()
+            os.utime(draft, (due, due))
+
+    def publish(headers: Any, **_: Any) -> None:
+        # A worker that has received the task already has taken the draft away.
+        with contextlib.suppress(FileNotFoundError):
+            file(headers["id"], headers.get("retries"), "").rename(file(headers["id"], headers.get("retries")))
+
+    def receive(request: Any, **_: Any) -> None:
+        for folder in ("", "delayed"):
+            probe.take(file(request.id, request.request_dict.get("retries"), folder))
+
+    signals.before_task_publish.connect(prepare, weak=False)
+    signals.after_task_publish.connect(publish, weak=False)
+    signals.task_received.connect(receive, weak=False)
 
 
 def _connect_celery(trace: Any) -> None:
@@ -248,6 +311,7 @@ def _import_hidden_sitecustomize() -> None:
 _CONNECTORS: dict[str, Callable[[Any], None]] = {
     "rq": _connect_rq,
     "celery.bin": _expect_celery,
+    "celery.signals": _follow_delayed_tasks,
     "celery.app.trace": _connect_celery,
     "kombu.transport.redis": _connect_celery_on_redis,
 }
