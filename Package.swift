@@ -321,8 +321,9 @@ add(
         module(
             "HoldfastRaces",
             [
-                "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastLocks", "HoldfastPostgres",
-                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", nioCore, nioPosix,
+                "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastJSON", "HoldfastLocks",
+                "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", nioCore,
+                nioPosix,
             ]),
         // Inside chaos it would make `make demo` compile agent files, and inside the races their users.
         module(

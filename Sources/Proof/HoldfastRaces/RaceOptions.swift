@@ -10,8 +10,6 @@ public struct RaceOptions: Sendable {
     public var only: String?
     /// The faults to inject. Nil stands for `expiry`, and with three lock nodes or more also for the faults of nodes.
     public var faults: Set<RaceFault>?
-    /// Whether the test has named its refusals, so that every other error and answer of a race is a finding.
-    var namesRefusals: Bool = false
 
     public init(
         budget: Duration = .seconds(5), timeout: Duration = .seconds(30), acceptsExpiry: Bool = false,
@@ -25,7 +23,7 @@ public struct RaceOptions: Sendable {
 
     /// The options as the command line and Python give them, with times in seconds.
     package init(
-        budget: Double, timeout: Double, acceptsExpiry: Bool, only: String?, faults: [String]?, namesRefusals: Bool
+        budget: Double, timeout: Double, acceptsExpiry: Bool, only: String?, faults: [String]?
     ) throws(RaceError) {
         func duration(_ seconds: Double) -> Duration { .seconds(abs(seconds) < 1e9 ? seconds : -1) }
         self.init(budget: duration(budget), timeout: duration(timeout), acceptsExpiry: acceptsExpiry, only: only)
@@ -34,7 +32,6 @@ public struct RaceOptions: Sendable {
             throw RaceError("'\(unknown)' is no fault: choose from \(known)")
         }
         self.faults = faults.map { Set($0.compactMap(RaceFault.init)) }
-        self.namesRefusals = namesRefusals
         try validate()
     }
 

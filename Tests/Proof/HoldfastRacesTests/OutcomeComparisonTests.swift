@@ -1,3 +1,4 @@
+import HoldfastRuntime
 import Testing
 
 @testable import HoldfastRaces
@@ -12,16 +13,30 @@ import Testing
         ("2028-02-29T23:59:58.5+00:00", "2028-03-01T00:00:03+00:00", true),
         ("2027-12-31T23:59:58", "2028-01-01T00:00:03", true),
         ("2027-01-31T12:00:00", "2027-03-02T12:00:00", false),
+        ("1800000000.25", "1800000003000", true), ("1800000000", "1800086400", false),
+        ("1000000000", "1000000001", false),
         (#"["a", "b"]"#, #"["b", "a"]"#, true), (#"["a", "b"]"#, #"["a", "a", "b"]"#, false),
     ])
     func newIdsCloseTimesAndReorderedListsAreEqual(one: String, other: String, isEqual: Bool) {
-        var comparison = OutcomeComparison()
+        var comparison = OutcomeComparison(now: WallTime(microseconds: 1_800_000_000_000_000))
         let differences = comparison.differences(of: outcome(["end": one]), from: outcome(["end": other]))
         #expect(differences.map(\.columns) == (isEqual ? [] : [["end"]]))
     }
 
+    @Test func aValueWithATokenIsComparedInItsOtherParts() {
+        func wallet(_ cents: Int, _ token: String) -> Outcome {
+            outcome(["json": #"{"cents": \#(cents), "by": "\#(token)"}"#, "text": "\(cents) by \(token)"])
+        }
+        var comparison = OutcomeComparison(now: WallTime(microseconds: 0))
+        comparison.learn(from: wallet(5, "a1b2c3d4e5"), and: wallet(5, "ffeeddccbb"))
+        #expect(comparison.blindSpots.isEmpty && comparison.masks == ["plans.json->by", "plans.text"])
+        #expect(comparison.differences(of: wallet(5, "0123456789"), from: wallet(5, "a1b2c3d4e5")).isEmpty)
+        let differences = comparison.differences(of: wallet(10, "0123456789"), from: wallet(5, "a1b2c3d4e5"))
+        #expect(differences.flatMap(\.damage) == ["plans.json", "plans.text"])
+    }
+
     @Test func aNoisyColumnHidesNeitherItsNullNorAnotherColumnNorARow() {
-        var comparison = OutcomeComparison()
+        var comparison = OutcomeComparison(now: WallTime(microseconds: 1_800_000_000_000_000))
         let serial = outcome(["token": "x", "days": "30"])
         comparison.learn(from: serial, and: outcome(["token": "y", "days": "30"]))
         #expect(comparison.blindSpots == ["plans.token"])

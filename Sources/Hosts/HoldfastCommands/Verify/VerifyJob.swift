@@ -12,8 +12,9 @@ struct VerifyJob: AsyncParsableCommand {
         commandName: "job", abstract: "Find out from one call whether a Python job is safe to repeat (idempotent).",
         discussion: """
             Calls the function once, with its real effects, and records what it gets from outside. Then it repeats the \
-            call on copies of its rows, Redis keys and files: it crashes the call after each effect, loses each reply, \
-            and lets two calls overlap. The data and the effects must be those of undisturbed calls.
+            call on copies of its rows, Redis keys and files: it kills the call's process after each effect, loses \
+            each reply, and lets two calls overlap. The data and the effects must be those of undisturbed calls. The \
+            tasks that it enqueues run too.
 
             The function may be a task of RQ, Celery, Dramatiq, Huey, arq or Django, and needs no worker. Run the \
             command in the project's folder, with the settings of a development database. HOLDFAST_PYTHON names the \
@@ -62,7 +63,7 @@ struct VerifyJob: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "A table, TABLE.COLUMN or an effect that may differ, as a finding names it. A star stands for any text. "
+            "A table, TABLE.COLUMN or an effect that may differ, as the report names it. A star stands for any text. "
                 + "Repeat it for more.", valueName: "name"))
     var ignore: [String] = []
 
@@ -99,7 +100,8 @@ struct VerifyJob: AsyncParsableCommand {
         try OutputFile.check([common.junit, common.html].compactMap(\.self))
         if !yes {
             try Confirmation.require(
-                "\(function) runs once for real: it writes to its databases, and sends its requests and mails.")
+                "\(function) runs once for real, with the tasks that it enqueues: it writes to its databases, and "
+                    + "sends its requests and mails.")
         }
         try output.remark("Calling \(function) once, and then repeating it on copies of its data.")
         let report = try await check()

@@ -73,8 +73,8 @@ struct VerifyRace: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "An exit status or an output with which a caller may refuse its work, or 'none'. Repeat it for more. Any "
-                + "other that no serial order has is then a finding.", valueName: "result"))
+            "An exit status or an output with which a caller may refuse its work. Repeat it for more. Any "
+                + "other that no serial order has is a finding.", valueName: "result"))
     var refusal: [String] = []
 
     @Option(
@@ -106,13 +106,13 @@ struct VerifyRace: AsyncParsableCommand {
     private func verify() async throws {
         let options = try RaceOptions(
             budget: budget, timeout: timeout, acceptsExpiry: acceptExpiry, only: only,
-            faults: fault.isEmpty ? nil : fault.filter { $0 != "none" }, namesRefusals: !refusal.isEmpty)
+            faults: fault.isEmpty ? nil : fault.filter { $0 != "none" })
         try OutputFile.check([common.junit, common.html].compactMap(\.self))
         func search(on servers: RaceServers) async throws -> RaceReport {
             try output.remark("Running the two commands one after the other, and then interleaved.")
             return try await servers.race(
                 commands: first, second, setup: setup, observe: observe, serve: serve,
-                refusals: Set(refusal).subtracting(["none"]), options: options)
+                refusals: Set(refusal), options: options)
         }
         let report: RaceReport = try await servers.use { servers in
             guard let lockNodes else { return try await search(on: servers) }

@@ -38,16 +38,9 @@ struct RunJudge {
         let fitting = explanations.filter { $0.run.state == state }
         if fitting.isEmpty { return .state }
         guard run.timeouts.isEmpty else { return nil }
-        let failed = Racer.allCases.filter(hasFailedUnexpectedly)
-        if let caller = failed.first(where: { isEvident(.failure($0)) }) ?? failed.first { return .failure(caller) }
+        if let caller = Racer.allCases.first(where: hasFailedUnexpectedly) { return .failure(caller) }
         if isWorkInterrupted { return nil }
         return fitting.contains { hasAnswers(of: $0.run) } ? nil : .answers
-    }
-
-    /// Whether the flaw is a finding even in a test that has not named its refusals.
-    func isEvident(_ flaw: Flaw) -> Bool {
-        guard case .failure(let caller) = flaw else { return flaw != .answers }
-        return run.result(of: caller)?.isBug == true || hasDeadlocked(caller)
     }
 
     /// The serial runs that may explain the run. A caller that has given up may be missing from them.

@@ -43,7 +43,7 @@ public struct RaceReport: Sendable, Encodable, CustomStringConvertible {
         runs = coverage.runs
         expiryRuns = coverage.faultRuns[.expiry] ?? 0
         faultRuns = Dictionary(uniqueKeysWithValues: coverage.faultRuns.map { ($0.rawValue, $1) })
-        warnings = verdict == .valid ? coverage.warnings(options, spelling) : []
+        warnings = verdict == .valid ? coverage.warnings(options) : []
         switches = coverage.switches
         commands = Dictionary(
             uniqueKeysWithValues: Racer.allCases.map { ($0.rawValue, baseline.runs[[$0]]?.commands(of: $0).count ?? 0) }

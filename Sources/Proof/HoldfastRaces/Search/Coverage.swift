@@ -10,10 +10,8 @@ struct Coverage: Sendable {
     /// The faults that the search was to inject.
     var faults: [RaceFault] = []
     var evidence: Evidence = .init()
-    /// The first run that has ended wrongly after a client's timeout.
-    var spoiledRun: Interleaving?
-    /// The errors and answers that would be findings if the test named its refusals, one sentence for each type.
-    var suspicions: [String?: String] = [:]
+    /// The first run in which a client has timed out.
+    private var spoiledRun: Interleaving?
     private(set) var runs: Int = 0
     private(set) var faultRuns: [RaceFault: Int] = [:]
     private var plannedFaults: Set<RaceFault> = []
@@ -21,7 +19,6 @@ struct Coverage: Sendable {
     private var hasExpiryBesideRival: Bool = false
     private var hasWorkAfterExpiry: Bool = false
     private var silentRuns: Int = 0
-    private var timedOutRuns: Int = 0
     private var hasOverlap: Bool = false
     private var hasPolling: Bool = false
     private var failedRuns: Int = 0
@@ -40,7 +37,7 @@ struct Coverage: Sendable {
             if pause.contains(where: { $0.isWork(beside: expiredLeases) }) { hasWorkAfterExpiry = true }
         }
         if !run.silences.isEmpty { silentRuns += 1 }
-        if run.timeouts.contains(where: { !$0.isNode }) { timedOutRuns += 1 }
+        if run.hasClientTimedOut { spoiledRun = spoiledRun ?? plan }
         if run.isInterleaved { hasOverlap = true }
         if run.stepsUntilPolling != nil { hasPolling = true }
         guard let error = run.error(of: .a) ?? run.error(of: .b) else { return }
@@ -61,7 +58,7 @@ struct Coverage: Sendable {
     func requireEvidence(_ baseline: Baseline, _ options: RaceOptions, _ spelling: OptionSpelling) throws(RaceError) {
         if let spoiledRun {
             throw RaceError(
-                "a client timed out while the search held its command, so the wrong state of \(spoiledRun.name) proves "
+                "a client timed out while the search held its command, so the run \(spoiledRun.name) proves "
                     + "nothing. Raise the client's timeout in this test")
         }
         if let gap = evidence.gap(baseline) { throw RaceError(gap) }
@@ -79,12 +76,9 @@ struct Coverage: Sendable {
     }
 
     /// The doubts that remain after a pass, and that the author of the test can remove.
-    func warnings(_ options: RaceOptions, _ spelling: OptionSpelling) -> [String] {
+    func warnings(_ options: RaceOptions) -> [String] {
         let idle = faults.filter { faultRuns[$0] == nil && ($0 != .expiry || options.faults == [.expiry] || isReplay) }
-        var warnings = suspicions.values.sorted().prefix(5).map {
-            "\($0) To make that a finding, or to expect it, pass \(spelling.refusals)."
-        }
-        if let warning = evidence.warning { warnings.append(warning) }
+        var warnings = [evidence.warning].compactMap(\.self)
         if !idle.isEmpty {
             let names = idle.map(\.rawValue).joined(separator: ", ")
             warnings.append("These faults found no lease, lock node or Redis key of the callers to strike: \(names).")
@@ -92,11 +86,6 @@ struct Coverage: Sendable {
         if hasExpiryBesideRival, !hasWorkAfterExpiry || evidence.partialLock != nil {
             warnings.append(
                 "An expired lease did not let the other caller in. It may wait for a lock that is not seen.")
-        }
-        if timedOutRuns > 0 {
-            warnings.append(
-                "A client timed out while it was held, in \(timedOutRuns.counted("run")). Such a run proves nothing, "
-                    + "so raise the client's timeout in this test.")
         }
         return warnings
     }

@@ -10,6 +10,8 @@ struct Interleaving: Sendable, Equatable {
     var isSecond: Bool = false
     /// Whether the first caller goes on and loses its next reply. The other one runs only if that makes it fail.
     var losesReply: Bool = false
+    /// Whether the other caller starts at once after the crash, while the leases of the first one last.
+    var isEarly: Bool = false
 
     var first: Racer { steps[0] }
     /// The number of steps before the first switch.
@@ -30,7 +32,8 @@ struct Interleaving: Sendable, Equatable {
         }
         if isSecond { name = "\(first.other.rawValue)-then-\(first.rawValue)\(lead)" }
         let trouble = losesReply ? "lost-reply" : fault?.rawValue
-        let parts: [String?] = [name, reach.map { "reach\($0)" }, trouble, moment.map { "at\($0)" }]
+        let early = isEarly ? "early" : nil
+        let parts: [String?] = [name, reach.map { "reach\($0)" }, trouble, moment.map { "at\($0)" }, early]
         return parts.compactMap(\.self).joined(separator: "-")
     }
 }
@@ -46,7 +49,8 @@ extension Interleaving {
         steps = name.prefix(200).matches(of: /([ab])([0-9]{1,4})/).flatMap { match in
             Array(repeating: match.1 == "a" ? Racer.a : .b, count: Int(match.2) ?? 0)
         }
-        fault = name.firstMatch(of: /-([a-z-]+?)(?:-at[0-9]+)?$/).flatMap { RaceFault(rawValue: String($0.1)) }
+        fault = name.firstMatch(of: /-([a-z-]+?)(?:-at[0-9]+|-early)?$/).flatMap { RaceFault(rawValue: String($0.1)) }
+        isEarly = name.hasSuffix("-crash-early")
         losesReply = name.hasSuffix("-lost-reply")
         reach = name.firstMatch(of: /-reach([1-9])/).flatMap { Int($0.1) }
         moment = name.firstMatch(of: /-at([1-9][0-9]{0,3})/).flatMap { Int($0.1) }

@@ -24,7 +24,8 @@ extension RaceRun {
             await proxy.change { [nodes] in $0.disconnect(nodes: Set(nodes)) }
         case .crash, .retry:
             try await crash(caller, until: deadline)
-            keys = try await inspector.expire(leases)
+            record.isRepeatedEarly = interleaving?.isEarly == true
+            if !record.isRepeatedEarly { keys = try await outlast(leases) }
             if fault == .retry { unstarted.insert(caller, at: 0) }
         case .keyExpiry:
             let next = proxy.traffic.nextCommand(of: caller)?.keys ?? []
@@ -34,6 +35,25 @@ extension RaceRun {
         record.fault = fault
         let event = RunEvent(caller, .fault(fault, keys: keys, nodes: nodes))
         await proxy.change { $0.events.append(event) }
+    }
+
+    /// Ends the leases of the crashed caller when its repetition has waited long, or has failed. A queue delivers a job
+    /// that has failed again later.
+    mutating func followEarlyRepetition(in traffic: Traffic) async throws {
+        guard let crashed = interleaving?.first else { return }
+        let hasFailed = traffic.events.last?.result?.error != nil && traffic.events.last?.caller == crashed.other
+        guard try await search.subject.passTime(isLate: hasFailed) else { return }
+        record.isRepeatedEarly = false
+        if hasFailed { unstarted.append(crashed.other) }
+        let keys = try await outlast(search.baseline.leases(of: crashed, in: record))
+        await proxy.change { $0.events.append(RunEvent(crashed, .fault(.expiry, keys: keys, nodes: []))) }
+    }
+
+    /// - Returns: The leases that have ended.
+    private func outlast(_ leases: Set<ServerKey>) async throws -> Set<ServerKey> {
+        let keys = try await inspector.expire(leases)
+        _ = try await search.subject.passTime(isLate: true)
+        return keys
     }
 
     mutating func loseReply(of caller: Racer) async {

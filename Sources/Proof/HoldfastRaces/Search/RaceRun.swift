@@ -28,7 +28,7 @@ struct RaceRun {
     /// Whether a caller starts only when the other one has ended.
     var isSerial: Bool
     var serialExpiry: SerialExpiry?
-    private var interleaving: Interleaving?
+    private(set) var interleaving: Interleaving?
     private let locates: Bool
     private var isProbe: Bool = false
     /// The last round whose late threads did not come.
@@ -125,6 +125,10 @@ struct RaceRun {
                 await loseReply(of: interleaving.first)
             }
             if record.hasLostReply, let result = traffic.events.last?.result, result.error == nil { unstarted = [] }
+            if record.hasLostReply {
+                _ = try await search.subject.passTime(isLate: traffic.events.last?.result?.error != nil)
+            }
+            if record.isRepeatedEarly { try await followEarlyRepetition(in: traffic) }
             guard let caller = choose(in: traffic) else { return true }
             if unstarted.contains(caller) {
                 await start(caller, in: &callers)

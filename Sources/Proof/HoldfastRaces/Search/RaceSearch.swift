@@ -177,16 +177,9 @@ struct RaceSearch: SearchContext {
         baseline.silences.formUnion(run.silences)
         coverage.add(run, of: plan, baseline)
         let judge = RunJudge(run: run, baseline: baseline)
-        if let flaw = judge.flaw {
-            // The clients of a Redlock are meant to give up on a slow node.
-            if run.timeouts.contains(where: { !$0.isNode }) {
-                coverage.spoiledRun = coverage.spoiledRun ?? plan
-            } else if !options.namesRefusals, !judge.isEvident(flaw) {
-                suspect(flaw, in: run, of: plan)
-            } else if deferred == nil || !flaw.isDeferred || run.state == nil {
-                try await report(flaw, in: run, of: plan)
-                return run
-            }
+        if let flaw = judge.flaw, !run.hasClientTimedOut, deferred == nil || !flaw.isDeferred || run.state == nil {
+            try await report(flaw, in: run, of: plan)
+            return run
         }
         if deferred == nil, let flaw = judge.lockFlaw { try await confirm(flaw, of: plan) }
         return run
@@ -197,13 +190,6 @@ struct RaceSearch: SearchContext {
         let judge = RunJudge(run: try await make(.interleaved(plan), locates: true), baseline: baseline)
         guard let again = judge.lockFlaw, again.kind == flaw.kind else { return }
         deferred = RaceFinding(.lock(again), by: judge, of: plan, acceptsExpiry: options.acceptsExpiry)
-    }
-
-    private mutating func suspect(_ flaw: RunJudge.Flaw, in run: RunRecord, of plan: Interleaving) {
-        if options.acceptsExpiry, run.fault?.isLeaseExpiry == true { return }
-        let type: String? = if case .failure(let caller) = flaw { run.result(of: caller)?.errorType } else { nil }
-        guard coverage.suspicions[type] == nil else { return }
-        coverage.suspicions[type] = "No serial order ends as \(plan.name) does: \(flaw.outcome(of: run) ?? "")."
     }
 
     private mutating func report(_ flaw: RunJudge.Flaw, in run: RunRecord, of plan: Interleaving) async throws {

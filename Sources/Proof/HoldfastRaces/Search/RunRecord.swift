@@ -25,12 +25,17 @@ struct RunRecord: Sendable {
     /// The fault that has really happened. A planned one may have found nothing to strike.
     var fault: RaceFault?
     var hasLostReply: Bool = false
+    /// Whether the leases of a crashed caller still last.
+    var isRepeatedEarly: Bool = false
     /// The servers for which a client has stopped waiting while its command was held.
     var timeouts: Set<ServerRole> = []
     /// Whether a renewal of a lease has passed without being a step.
     var hasRenewal: Bool = false
     /// The verbs of the renewals for which a caller has waited, if the run has probed that.
     var awaitedRenewals: Set<String> = []
+
+    /// Such a run proves nothing. The clients of a Redlock are meant to give up on a slow node, so they do not count.
+    var hasClientTimedOut: Bool { timeouts.contains { !$0.isNode } }
 
     func commands(of caller: Racer) -> [RunEvent] { events.filter { $0.caller == caller && $0.command != nil } }
 

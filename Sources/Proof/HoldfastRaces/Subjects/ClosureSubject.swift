@@ -2,7 +2,7 @@ extension RaceServers {
     /// Searches for an interleaving of two callers' commands that ends in a state that no serial order has.
     ///
     /// Each closure runs many times, and must connect to the addresses that it gets. A closure that does not end within
-    /// the timeout is cancelled. An error that no serial order has is only a warning, unless it is a deadlock.
+    /// the timeout is cancelled. An error that no serial order has is a finding.
     /// - Parameters:
     ///   - setup: Resets all data before each run.
     ///   - observe: Returns the state to compare, or throws if a rule is broken.
@@ -13,7 +13,7 @@ extension RaceServers {
         setup: @escaping @Sendable (RaceAddresses) async throws -> Void,
         observe: @escaping @Sendable (RaceAddresses) async throws -> State, options: RaceOptions = RaceOptions()
     ) async throws -> RaceReport {
-        try await search(a, b, setup: setup, observe: observe, refusals: { _ in false }, options: options)
+        try await race(a, b, setup: setup, observe: observe, refusals: { _ in false }, options: options)
     }
 
     /// Also judges what the callers throw and return. Their answers are compared by their descriptions.
@@ -25,18 +25,6 @@ extension RaceServers {
         setup: @escaping @Sendable (RaceAddresses) async throws -> Void,
         observe: @escaping @Sendable (RaceAddresses) async throws -> State,
         refusals: @escaping @Sendable (any Error) -> Bool, options: RaceOptions = RaceOptions()
-    ) async throws -> RaceReport {
-        var options = options
-        options.namesRefusals = true
-        return try await search(a, b, setup: setup, observe: observe, refusals: refusals, options: options)
-    }
-
-    private func search<Answer, State: Equatable & Sendable>(
-        _ a: @escaping @Sendable (RaceAddresses) async throws -> Answer,
-        _ b: @escaping @Sendable (RaceAddresses) async throws -> Answer,
-        setup: @escaping @Sendable (RaceAddresses) async throws -> Void,
-        observe: @escaping @Sendable (RaceAddresses) async throws -> State,
-        refusals: @escaping @Sendable (any Error) -> Bool, options: RaceOptions
     ) async throws -> RaceReport {
         let states = StateTexts<State>()
         let subject = ClosureSubject(isRefusal: refusals) { part in

@@ -29,7 +29,6 @@ extension RaceServers {
 
 struct CommandSubject: RaceSubject {
     private static let longestOutput: Int = 1 << 20
-    private static let fatalSignals: [Int32] = [SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGTRAP]
 
     let spelling: OptionSpelling = .commandLine
     let lines: [RacePart: String]
@@ -71,11 +70,9 @@ struct CommandSubject: RaceSubject {
         let isRefusal = part.caller != nil && refusals.contains(Self.text(state))
         guard status.isSuccess else {
             let last: Substring? = Self.text(state + (try await log)).split(whereSeparator: \.isNewline).last
-            // The shell reports the signal that has ended its child as 128 and the signal's number.
             return PartResult(
                 error: last.map { "\($0) (\(status))" } ?? "\(status)", errorType: "\(status)",
-                isRefusal: isRefusal || refusals.contains { Int32($0).map(ExitStatus.exited) == status },
-                isBug: Self.fatalSignals.contains { status == .signalled($0) || status == .exited(128 + $0) })
+                isRefusal: isRefusal || refusals.contains { Int32($0).map(ExitStatus.exited) == status })
         }
         if part == .observe, state.count >= Self.longestOutput {
             throw RaceError("it prints 1 MiB or more: print a digest")

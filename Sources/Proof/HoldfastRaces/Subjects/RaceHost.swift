@@ -19,7 +19,6 @@ package final class RaceHost: RaceSubject {
         let acceptsExpiry: Bool
         let only: String?
         let faults: [String]?
-        let namesRefusals: Bool?
         let nodes: Int?
     }
 
@@ -38,6 +37,7 @@ package final class RaceHost: RaceSubject {
         var locate: Racer?
         var crash: Racer?
         var loseReply: Bool?
+        var passTime: Bool?
         var report: RaceReport?
         var text: String?
         var page: String?
@@ -87,6 +87,9 @@ package final class RaceHost: RaceSubject {
 
     func loseReply() async { _ = await ask(Outgoing(loseReply: true)) }
 
+    /// - Returns: The seconds by which the clock of the callers is ahead.
+    func delay(isLate: Bool) async -> Double { await ask(Outgoing(passTime: isLate)).delay ?? 0 }
+
     private func announce(_ servers: RaceServers) {
         let environments = [RacePart.setup, .a, .b].map { ($0.rawValue, servers.addresses(for: $0).environment) }
         send(Outgoing(environments: Dictionary(uniqueKeysWithValues: environments)))
@@ -108,7 +111,7 @@ package final class RaceHost: RaceSubject {
         do {
             let options = try RaceOptions(
                 budget: search.budget, timeout: search.timeout, acceptsExpiry: search.acceptsExpiry, only: search.only,
-                faults: search.faults, namesRefusals: search.namesRefusals == true)
+                faults: search.faults)
             let servers = state.withLock { $0.serversByNodes[search.nodes] } ?? servers
             let report: RaceReport = try await RaceSearch.run(self, on: servers, options)
             send(Outgoing(report: report, text: report.description, page: report.html))

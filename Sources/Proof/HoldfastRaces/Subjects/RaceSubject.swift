@@ -16,6 +16,10 @@ protocol RaceSubject: Sendable {
 
     /// Lets the outside request that is held now have its effect, and get no reply.
     func loseReply() async
+
+    /// Lets the servers' time catch up with what a repetition has slept, or with the time of a late repetition.
+    /// - Returns: Whether it is late now.
+    func passTime(isLate: Bool) async throws -> Bool
 }
 
 extension RaceSubject {
@@ -24,6 +28,8 @@ extension RaceSubject {
     func recover() async throws {}
 
     func loseReply() async {}
+
+    func passTime(isLate: Bool) async throws -> Bool { isLate }
 }
 
 enum RacePart: String, Sendable, Codable {
@@ -42,7 +48,7 @@ struct PartResult: Sendable, Hashable, Codable {
     var errorType: String?
     /// Whether the test has named this error or answer as one that it expects.
     var isRefusal: Bool?
-    /// Whether no program fails in this way on purpose.
+    /// In the races of a suite: whether no program fails in this way on purpose.
     var isBug: Bool?
     /// In the races of a suite: the line that has raised the error, or at which a caller waits.
     var site: CodeSite?
@@ -51,6 +57,8 @@ struct PartResult: Sendable, Hashable, Codable {
     var files: [FileChange]?
     /// In the races of a suite: a read that has got a recorded reply, although a write may have changed that.
     var guess: String?
+    /// For a job: the seconds by which its clock is ahead.
+    var delay: Double?
 }
 
 /// How the user of a subject writes the options that a report recommends.

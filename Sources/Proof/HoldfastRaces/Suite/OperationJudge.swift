@@ -8,7 +8,7 @@ import HoldfastTerminal
 //
 // - rows, Redis keys and files: right if they are as after two calls in a row. A call may be missing if it has written
 //   nothing, or has refused without making all its writes.
-// - effects: right if none is more frequent than in two calls in a row.
+// - effects: right if none is more frequent than in two calls in a row. One whose harm is unknown leaves no verdict.
 // - answers: right if no more calls succeed than in a row. To delete a thing twice is no harm.
 // - errors: right if a serial run has the same class. The statuses 502 to 504, Celery's `Retry`, a task's failure to
 //   get a lock, and errors after an expired lease are refusals.
@@ -57,6 +57,10 @@ struct OperationJudge {
         var data: [String] = []
     }
 
+    private static let earlyRepair: String =
+        "The repetition has come while the dead worker's lock or claim still lasted. Raise an error or retry in that "
+        + "case. If a later periodic run does the work, give --ignore '\(OperationSearch.earlyRepetition)'."
+
     let operation: SuiteOperation
     let baseline: Baseline
     /// One call alone. It has the lines of the writes that a run has left out.
@@ -64,6 +68,8 @@ struct OperationJudge {
     /// The outcomes of the serial runs, by their callers.
     let serial: [[Racer]: Outcome]
     var comparison: OutcomeComparison
+    /// Set if a run has repeated an effect whose harm is unknown.
+    var doubt: String?
 
     /// The tables that the call writes. They tell one repeated mail, or one error, from another.
     private var context: String {
@@ -89,7 +95,8 @@ struct OperationJudge {
                 fault: run.fault, damage: Set(symptoms.flatMap(\.damage)))
             let others = symptoms.dropFirst().map { " \($0.harm.title) too: \($0.subject)." }
             return SuiteFinding(
-                cause: cause, detail: symptom.detail + others.joined(), site: symptom.site, repair: symptom.repair,
+                cause: cause, detail: symptom.detail + others.joined(), site: symptom.site,
+                repair: run.record.isRepeatedEarly ? Self.earlyRepair : symptom.repair,
                 story: RaceStory.lines(of: run.record, about: Set(symptom.data)), interleaving: plan,
                 operation: operation)
         }
@@ -192,10 +199,24 @@ struct OperationJudge {
         var names = comparison.noisyEffects
         var symptoms: [Symptom] = []
         // An effect that no serial run has may be the right answer to a conflict, such as a retry.
-        for effect in expected.flatMap(\.effects) where names.insert(effect.name).inserted {
-            let count = outcome.count(of: effect.name)
-            let usual = expected.map { $0.count(of: effect.name) }.max() ?? 0
-            var detail = "It happens \(count.counted("time")), and \(usual.counted("time")) in \(reference(of: run))."
+        for effect in expected.flatMap(\.effects) + outcome.effects.filter({ $0.doubt != nil })
+        where names.insert(effect.name).inserted {
+            let seen = comparison.effects(effect.name, in: outcome)
+            let usualEffects =
+                expected.map { comparison.effects(effect.name, in: $0) }.max { $0.count < $1.count } ?? []
+            let (count, usual) = (seen.count, usualEffects.count)
+            let effect = Self.firstDifference(seen, usualEffects) ?? effect
+            var detail =
+                "\(effect.path == nil ? "It" : "With \(effect.title), it") happens \(count.counted("time")), and "
+                + "\(usual.counted("time")) in \(reference(of: run))."
+            if count > usual, let reason = effect.doubt {
+                doubt = "it repeats '\(effect.name)', and \(reason). \(operation.acceptance(of: effect.name))"
+                continue
+            }
+            if count > usual, let key = effect.key, seen.count(where: { $0.key == key }) > 1 {
+                detail +=
+                    " The repetition has another content: \(seen.last { $0.key == key }?.content?.beginning(200) ?? "")"
+            }
             if count <= usual {
                 guard run.isRepetition else { continue }
                 let missing = comparison.missingContent(of: effect.name, in: outcome, from: expected[0])
@@ -204,7 +225,7 @@ struct OperationJudge {
             }
             let repair =
                 run.isRepetition
-                ? "Give the effect \(effect.keyName) that stays the same, and note that it is done only after it."
+                ? effect.repair
                 : "Claim the work with one conditional write, and go on only if that write has changed a row."
             // A signal is named after the function that sends it.
             let kind = effect.name.hasPrefix("signal of ") ? "signal" : effect.name
@@ -215,6 +236,11 @@ struct OperationJudge {
                 ))
         }
         return symptoms
+    }
+
+    /// The first effect whose path is more frequent in one of the lists.
+    private static func firstDifference(_ one: [SideEffect], _ other: [SideEffect]) -> SideEffect? {
+        (one + other).first { effect in one.count { $0.path == effect.path } != other.count { $0.path == effect.path } }
     }
 
     private func answerSymptom(in run: OperationRun) -> Symptom? {
@@ -275,8 +301,10 @@ struct OperationJudge {
 
     private func lockSymptom(in run: OperationRun) -> Symptom? {
         guard let flaw = LockJudge(run: run.record, baseline: baseline).flaw else { return nil }
-        // What counts for a job is the damage that a broken lock lets through.
-        guard operation.kind != .job || flaw.kind == .permanent else { return nil }
+        // After a fault, what counts for a job is the damage that a broken lock lets through.
+        guard operation.kind != .job || flaw.kind == .permanent || flaw.kind == .stolen && run.fault == nil else {
+            return nil
+        }
         return Symptom(
             harm: flaw.kind == .permanent ? .laterCallsFail : .brokenLock, subject: Datum.key(flaw.key).title,
             detail: "\(flaw.outcome).", site: run.site(of: run.record.events[flaw.event]), repair: flaw.repair,

@@ -15,6 +15,8 @@ struct OperationSearch: SearchContext {
 
     static let lateDoubt: String = "the time budget was used up. Raise --races-budget, or choose fewer tests"
     static let unpairedDoubt: String = "two calls answer otherwise in a row than in their test"
+    /// Whoever ignores this name has no job repeated while the leases of its dead worker last.
+    static let earlyRepetition: String = "early repetition"
     private static let mostCommands: Int = 300
     private static let orders: [[Racer]] = [[.a, .b], [.b, .a], [.b], [.a]]
 
@@ -28,7 +30,9 @@ struct OperationSearch: SearchContext {
     private(set) var baseline: Baseline = .init()
     private var serial: [[Racer]: Outcome] = [:]
     private var alone: OperationRun?
-    private var comparison: OutcomeComparison = .init()
+    private var comparison: OutcomeComparison
+    /// The outcome of one call with the clock of a late repetition.
+    private var late: Outcome?
     private var result: Result = .init()
 
     var subject: any RaceSubject { twin }
@@ -42,6 +46,7 @@ struct OperationSearch: SearchContext {
         self.twin = twin
         self.servers = servers
         self.deadline = deadline
+        comparison = OutcomeComparison(now: servers.runtime.wallTime)
     }
 
     /// - Parameter only: The only interleaving to run.
@@ -51,19 +56,35 @@ struct OperationSearch: SearchContext {
             try await learn()
             try await explore(only.map { [$0] } ?? plans)
         } catch let error as RaceError { result.doubt = error.description }
-        result.blindSpots = comparison.blindSpots
+        result.blindSpots = comparison.blindSpots.union(comparison.masks)
+        if result.doubt == nil, let name = comparison.blindSpots.min() {
+            result.doubt =
+                "\(name) differs between equal runs, so it is not compared. \(operation.acceptance(of: name))"
+        }
         return result
     }
 
-    private var judge: OperationJudge {
-        OperationJudge(operation: operation, baseline: baseline, alone: alone, serial: serial, comparison: comparison)
+    /// What depends on the time of day is noise only for a run in which time has passed.
+    private func judge(for run: OperationRun) -> OperationJudge {
+        var comparison = comparison
+        if run.outcome?.isLate == true, let late, let usual = serial[[.a]] { comparison.learn(from: usual, and: late) }
+        return OperationJudge(
+            operation: operation, baseline: baseline, alone: alone, serial: serial, comparison: comparison)
     }
 
     private func perform(_ plan: RaceRun.Plan, locates: Bool = false) async throws -> OperationRun {
         guard servers.runtime.now < deadline else { throw RaceError(Self.lateDoubt) }
         let record = try await make(plan, locates: locates)
         if let error = record.state?.error { throw RaceError(error) }
+        if let event = record.events.first(where: { $0.answer?.text.contains(TwinDatabase.tooLarge) == true }) {
+            throw RaceError(
+                "it reads a table that is too large to copy, in \(event.command?.text.beginning(200) ?? ""). Test it "
+                    + "with less data")
+        }
         var outcome = record.state == nil ? nil : await twin.outcome
+        let notices = Racer.allCases.flatMap(record.committed).filter { $0.server == .postgres }.compactMap(\.command)
+            .filter { $0.text.contains(/(?i)(?:^|;)\s*notify\s|pg_notify\s*\(/) }
+        outcome?.effects += notices.map { SideEffect(name: "NOTIFY", site: nil, content: $0.text) }
         let locks = baseline.leases(in: record).union(baseline.locks(in: record))
         outcome?.rows.removeAll { $0.key.map(locks.contains) == true }
         outcome?.remove(ignored)
@@ -78,6 +99,10 @@ struct OperationSearch: SearchContext {
         let began = servers.runtime.now
         for order in Self.orders { try await learn(order) }
         options.timeout = max(.seconds(10), began.duration(to: servers.runtime.now) * 4)
+        if operation.kind == .job {
+            await twin.beginLate()
+            late = try await perform(.serial([.a])).outcome
+        }
         baseline.awaitedRenewals = try await findAwaitedRenewals()
         for order in Self.orders where !baseline.awaitedRenewals.isEmpty { try await learn(order) }
     }
@@ -107,7 +132,7 @@ struct OperationSearch: SearchContext {
             // The test does not tell what its second call does when it comes first.
             if caller == .b { return }
         }
-        let advice = "It may depend on a file, or on memory that its first call changes"
+        let advice = "It may depend on a file, or on data that was not copied"
         if let error = result.error {
             throw RaceError("it fails when it is repeated, with \(error.beginning(120)). \(advice)")
         }
@@ -168,7 +193,10 @@ struct OperationSearch: SearchContext {
         let count = alone.schedule.taken.count
         let crashes = (1...count).filter { $0 == count || isWrite($0) || isWrite($0 - 1) }
         let requests = (1...count).filter { alone.command(ofStep: $0)?.command?.effect == .request }
-        return crashes.map { Interleaving(.a, $0, fault: .crash) }
+        let lateOnes = crashes.map { Interleaving(.a, $0, fault: .crash) }
+        let isEarlyToo = operation.kind == .job && !ignored.contains(Self.earlyRepetition)
+        return lateOnes
+            + (isEarlyToo ? lateOnes.map { Interleaving(steps: $0.steps, fault: .crash, isEarly: true) } : [])
             + requests.map { Interleaving(steps: Interleaving(.a, $0).steps, losesReply: true) }
     }
 
@@ -181,8 +209,9 @@ struct OperationSearch: SearchContext {
             result.runs += 1
             if run.record.isInterleaved { hasOverlap = true }
             if !run.record.silences.isEmpty { hasSilence = true }
-            var judge = judge
+            var judge = judge(for: run)
             let findings = judge.findings(in: run, of: plan)
+            result.doubt = judge.doubt ?? result.doubt
             if !findings.isEmpty { suspects.append((plan, run)) }
             if !run.record.timeouts.isEmpty {
                 result.doubt = "a client timed out while its command was held. Raise the client's timeout in the tests"
@@ -202,8 +231,10 @@ struct OperationSearch: SearchContext {
     }
 
     private mutating func race(_ plan: Interleaving) async throws -> OperationRun {
-        // A crashed caller connects anew, and the commands of that would shift the steps of the next plan.
-        if await twin.takeCrash() { try requireFaithful(try await perform(.serial([.a])).record) }
+        // A crashed thread connects anew, and the commands of that would shift the steps of the next plan.
+        if await twin.takeCrash(), operation.kind != .job {
+            try requireFaithful(try await perform(.serial([.a])).record)
+        }
         let run = try await perform(.interleaved(plan), locates: true)
         baseline.silences.formUnion(run.record.silences)
         return run
@@ -211,14 +242,16 @@ struct OperationSearch: SearchContext {
 
     /// Keeps one finding for each cause, if a second run has it too. A gate must not fail by chance.
     private mutating func confirm(_ suspects: [(plan: Interleaving, run: OperationRun)]) async throws {
-        var judge = judge
         var confirmed: [Cause] = []
         let laterErrors = await findLaterErrors()
         for (plan, run) in suspects {
+            var judge = judge(for: run)
             for var finding in judge.findings(in: run, of: plan) {
-                // A job needs one example of each damage, whatever leads to it.
-                let told = confirmed.filter { [nil, finding.cause.fault].contains($0.fault) || operation.kind == .job }
+                // A job needs one example of each damage, whatever fault leads to it. One without a fault is worse.
+                let isFaultOfJob = operation.kind == .job && finding.cause.fault != nil
+                let told = confirmed.filter { [nil, finding.cause.fault].contains($0.fault) || isFaultOfJob }
                 guard !finding.cause.damage.isSubset(of: told.flatMap(\.damage)) else { continue }
+                if isFaultOfJob, told.contains(where: { $0.title == finding.cause.title }) { continue }
                 if let guess = run.outcome?.guess {
                     result.doubt = "it is safe only if the reply to \(guess) changes after its write, which is unknown"
                     continue

@@ -44,6 +44,11 @@ struct SuiteOperation: Sendable, Decodable {
     /// Such as `2`, or `1+2` for two different calls.
     var numbers: String { (earlier.map { "\($0.number)+" } ?? "") + String(number) }
 
+    /// The sentence that tells how to leave a table, a column or an effect out of the comparison.
+    func acceptance(of name: String) -> String {
+        "If that does no harm, give \(kind == .job ? "--ignore" : "--races-ignore") '\(name)'"
+    }
+
     static func isRefusal(_ answer: String?) -> Bool { answer.flatMap { Int($0) } ?? 0 >= 400 }
 
     /// The kinds of its writes, such as "update orders".
@@ -80,19 +85,25 @@ struct CodeSite: Sendable, Hashable, Codable {
 struct SideEffect: Sendable, Hashable, Codable {
     let name: String
     let site: CodeSite?
-    /// The idempotency key, the Message-ID or the job's id, by which its receiver knows a repetition.
+    /// The idempotency key or the Message-ID, by which its receiver knows a repetition.
     var key: String?
     /// Its receiver and its arguments.
     var content: String?
+    /// Whether even a time in its content must stay the same. A service refuses a known key with another body.
+    var isExact: Bool?
+    /// The path of a request.
+    var path: String?
+    /// Why Holdfast cannot tell whether its repetition does harm; nil if it does.
+    var doubt: String?
 
-    var keyName: String {
-        name == "mail" ? "a Message-ID" : name.hasPrefix("enqueue ") ? "an id" : "an idempotency key"
-    }
+    var title: String { name + (path ?? "") }
 
-    /// The effects without those that repeat the key of an earlier one.
-    static func distinct(_ effects: [SideEffect]) -> [SideEffect] {
-        var keys: Set<[String]> = []
-        return effects.filter { effect in effect.key.map { keys.insert([effect.name, $0]).inserted } ?? true }
+    var repair: String {
+        let advice = "that stays the same, with the same content, and note that it is done only after it."
+        if name.hasPrefix("enqueue ") || ["PUBLISH", "NOTIFY"].contains(name) {
+            return "Send it before you note that it is done. If its receiver may get it twice, ignore it by name."
+        }
+        return "Give the effect \(name == "mail" ? "a Message-ID" : "an idempotency key") \(advice)"
     }
 }
 

@@ -172,7 +172,7 @@ struct SuiteReport: Sendable {
                             ? [] : ["\(unpaired.counted("pair")) of calls: \(OperationSearch.unpairedDoubt)."])
             ),
             (
-                "Not compared, because they differ between equal runs",
+                "Not compared in full, because they differ between equal runs",
                 blindSpots.isEmpty ? [] : [blindSpots.joined(separator: ", ")]
             ),
         ]

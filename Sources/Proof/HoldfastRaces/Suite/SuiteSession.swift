@@ -26,6 +26,8 @@ struct SuiteRequest: Sendable, Decodable {
         let id: Int
         /// The variables of libpq that lead to the test's database.
         let variables: [String: String]
+        /// The statements that make its roles.
+        let roles: String
     }
 
     /// The data that an operation has found in its test.
@@ -36,6 +38,8 @@ struct SuiteRequest: Sendable, Decodable {
         let schema: Int?
         /// A JSON object with the texts of the records of each table.
         let rows: String
+        /// The tables that were too large to copy.
+        let leftOut: [String]
         let keys: [TwinRedis.Entry]
     }
 
@@ -81,6 +85,7 @@ actor SuiteSession {
     private var spent: Duration = .zero
     private var nextProgress: Duration = .zero
     private var schemaFailures: [Int: RaceError] = [:]
+    private var roles: [Int: String] = [:]
     private var loadedSchema: Int?
 
     init(_ settings: SuiteRequest.Settings, on servers: RaceServers) async throws {
@@ -135,6 +140,7 @@ actor SuiteSession {
     private func file(ofSchema id: Int) -> String { "\(settings.directory)/schema-\(id).sql" }
 
     private func copy(_ schema: SuiteRequest.Schema) async throws {
+        roles[schema.id] = schema.roles
         do {
             try await TwinDatabase.dumpSchema(at: schema.variables, to: file(ofSchema: schema.id))
         } catch let error as RaceError { schemaFailures[schema.id] = error }
@@ -192,10 +198,10 @@ actor SuiteSession {
         if let failure = schemaFailures[schema] { throw failure }
         if loadedSchema != schema {
             loadedSchema = nil
-            try await database.loadSchema(from: file(ofSchema: schema))
+            try await database.loadSchema(from: file(ofSchema: schema), roles: roles[schema] ?? "")
             loadedSchema = schema
         }
-        try await database.loadRows(snapshot.rows)
+        try await database.loadRows(snapshot.rows, leftOut: snapshot.leftOut)
         return database
     }
 }

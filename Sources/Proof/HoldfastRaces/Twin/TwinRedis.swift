@@ -6,8 +6,8 @@ struct TwinRedis: Sendable {
     struct Entry: Sendable, Decodable {
         let database: Int
         let name: Data
-        /// The value as `DUMP` gives it.
-        let value: Data
+        /// The words of the command that makes it. This server may not read what `DUMP` gives on another version.
+        let command: [Data]
         let expires: Bool
     }
 
@@ -29,16 +29,37 @@ struct TwinRedis: Sendable {
 
     func restore() async throws {
         _ = try await inspector.client(.redis).send(RedisCommand("FLUSHALL"))
+        _ = try await inspector.client(.redis).send(RedisCommand("CONFIG", "RESETSTAT"))
         for (database, entries) in Dictionary(grouping: entries, by: \.database) {
-            let commands = entries.map { entry in
-                let lifetime = RedisArgument(entry.expires ? Self.lifetimeMilliseconds : 0)
-                return RedisCommand(
-                    "RESTORE", RedisArgument(Array(entry.name)), lifetime, RedisArgument(Array(entry.value)))
+            let commands = entries.flatMap { entry in
+                let expiry = RedisCommand(
+                    "PEXPIRE", RedisArgument(Array(entry.name)), RedisArgument(Self.lifetimeMilliseconds))
+                let write = RedisCommand(
+                    String(decoding: entry.command[0], as: UTF8.self),
+                    arguments: entry.command.dropFirst().map { RedisArgument(Array($0)) })
+                return entry.expires ? [write, expiry] : [write]
             }
             for reply in try await inspector.client(.redis, database: database).pipeline(commands) {
                 _ = try reply.get()
             }
         }
+    }
+
+    /// Shortens each time to live.
+    func age(by seconds: Double) async throws {
+        for key in try await keys() {
+            let client = try await inspector.client(.redis, database: key.key.database)
+            let name = RedisArgument(key.key.name)
+            guard let left = try await client.send(RedisCommand("PTTL", name)).integer, left >= 0 else { continue }
+            _ = try await client.send(RedisCommand("PEXPIRE", name, RedisArgument(Int(left) - Int(seconds * 1000))))
+        }
+    }
+
+    /// What the run has published. The server counts that, because a script may publish too.
+    func messages() async throws -> [SideEffect] {
+        let info = try await inspector.client(.redis).send(RedisCommand("INFO", "commandstats")).text ?? ""
+        let count = info.matches(of: /cmdstat_s?publish:calls=([0-9]+)/).compactMap { Int($0.1) }.reduce(0, +)
+        return Array(repeating: SideEffect(name: "PUBLISH", site: nil), count: count)
     }
 
     func changes() async throws -> [Outcome.Row] {
@@ -84,7 +105,11 @@ struct TwinRedis: Sendable {
         case "set": elements = try await read("SMEMBERS").map { ["element": $0] }
         case "zset":
             elements = pairs(try await read("ZRANGE", 0, -1, "WITHSCORES")).map { ["element": $0, "score": $1] }
-        case "stream": elements = try await read("XLEN").map { ["length": $0] }
+        case "stream":
+            let entries = try await client.send(RedisCommand("XRANGE", name, "-", "+")).array ?? []
+            elements = entries.map {
+                Dictionary(pairs(Self.texts(of: $0).dropFirst().map(\.self))) { first, _ in first }
+            }
         default: elements = try await read("DUMP").map { ["value": $0] }
         }
         let table = Datum.key(key).title
@@ -98,6 +123,9 @@ struct TwinRedis: Sendable {
         if let replies = reply.array { return replies.flatMap(texts) }
         guard let bytes = reply.bytes else { return [reply.text ?? reply.description] }
         // A pickle may have a set, whose order depends on the process. So the order of binary bytes does not count.
-        return [String(validating: bytes, as: UTF8.self) ?? Data(bytes.sorted()).base64EncodedString()]
+        return [
+            String(validating: bytes, as: UTF8.self) ?? Outcome.binaryPrefix
+                + Data(bytes.sorted()).base64EncodedString()
+        ]
     }
 }

@@ -1,5 +1,9 @@
 /// An operation in a fork of its test's process, together with the twin servers on which it is repeated.
 actor TwinSubject: RaceSubject {
+    /// A late repetition comes after so many seconds, a little more than Celery's visibility timeout. Its clock goes
+    /// further, into the next day, but Redis keys that are meant to last for that day must stay.
+    private static let lateRepetition: Double = 3900
+
     nonisolated let spelling: OptionSpelling = .python
     /// What the last run has changed.
     private(set) var outcome: Outcome = .init()
@@ -10,6 +14,9 @@ actor TwinSubject: RaceSubject {
     private let database: TwinDatabase?
     private let redis: TwinRedis
     private var hasCrashed: Bool = false
+    private var beginsLate: Bool = false
+    /// The seconds by which the clocks of this run are ahead.
+    private var delay: Double = 0
 
     init(_ process: RaceHost, database: TwinDatabase?, redis: TwinRedis) {
         self.process = process
@@ -25,11 +32,13 @@ actor TwinSubject: RaceSubject {
             if part == .setup {
                 try await database?.restore()
                 try await redis.restore()
+                delay = 0
+                if exchange(&beginsLate, with: false) { _ = try await passTime(isLate: true) }
             } else {
                 let rows = try await database?.changes() ?? []
                 outcome = Outcome(
                     rows: rows + (try await redis.changes()) + (result.files ?? []).map(\.row),
-                    effects: SideEffect.distinct(result.effects ?? []), guess: result.guess)
+                    effects: (result.effects ?? []) + (try await redis.messages()), guess: result.guess, delay: delay)
             }
             return PartResult()
         } catch { return PartResult(error: "the copy of its data has failed: \(error)") }
@@ -47,6 +56,19 @@ actor TwinSubject: RaceSubject {
     }
 
     func loseReply() async { await process.loseReply() }
+
+    func passTime(isLate: Bool) async throws -> Bool {
+        let before = delay
+        delay = await process.delay(isLate: isLate)
+        if delay > before {
+            try await database?.setClock(ahead: delay)
+            try await redis.age(by: min(delay - before, Self.lateRepetition))
+        }
+        return isLate || delay >= Self.lateRepetition
+    }
+
+    /// Lets the next run have the clock of a late repetition from its start.
+    func beginLate() { beginsLate = true }
 
     /// Whether a caller has crashed since the last call of this function.
     func takeCrash() -> Bool { exchange(&hasCrashed, with: false) }

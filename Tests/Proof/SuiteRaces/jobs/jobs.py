@@ -65,6 +65,15 @@ def mail_each(self, *addresses):
             server.send_message(message)
 
 
+def invite():
+    store.set("token", uuid.uuid4().hex, nx=REPAIRED)
+    message = EmailMessage()
+    message["From"], message["To"], message["Message-ID"] = "shop@example.com", "ann@example.com", "<invitation>"
+    message.set_content(f"Your token is {store.get('token')}")
+    with smtplib.SMTP("127.0.0.1", int(os.environ["SHOP_SMTP"])) as server:
+        server.send_message(message)
+
+
 def retry_with_new_key(cents):
     for attempt in range(3):
         key = rq.get_current_job().id + ("" if REPAIRED else str(attempt))
@@ -78,7 +87,13 @@ def retry_with_new_key(cents):
 def follow_up(id):
     with psycopg2.connect(DATABASE) as connection, connection.cursor() as cursor:
         cursor.execute("UPDATE job_orders SET status = 'paid' WHERE id = %s", [id])
-    mail_each.apply_async(["ann@example.com"], task_id=f"paid-{id}" if REPAIRED else None)
+    thank.apply_async([id], task_id=f"paid-{id}")
+
+
+@tasks.task
+def thank(id):
+    """Celery runs two messages with one id twice, so only this task's own key helps."""
+    requests.post(f"{SERVICE}/thanks", json={}, headers={"Idempotency-Key": str(id)} if REPAIRED else {})
 
 
 @schedule.task()

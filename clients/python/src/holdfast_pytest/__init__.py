@@ -32,6 +32,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
     add("--races-accept", action="store_true", help="Write this run's findings to the baseline.")
     add("--races-accept-partial", action="store_true", help="Pass although the time did not last for all races.")
+    add(
+        "--races-ignore",
+        action="append",
+        metavar="NAME",
+        help="A table, TABLE.COLUMN or an effect that is not compared. A star stands for any text. Repeat it for more.",
+    )
     add("--races-html", metavar="FILE", help="Write the report as a page.")
     add("--races-junit", metavar="FILE", help="Write the report as JUnit XML.")
     add("--races-replay", metavar="NAME", help="Run only the interleaving that a finding names, such as 1:a3b1.")

@@ -92,18 +92,11 @@ def take(bank, on_nothing):
     return {"deposit": caller, "observe": lambda: bank.redis.exists("cents")}
 
 
-@pytest.mark.parametrize("mistake", [lambda: int(None), lambda: None.decode(), lambda: {}["cents"]])
-def test_an_evident_bug_is_a_finding(bank, mistake):
-    assert bank.fails(**take(bank, mistake))["kind"] == "error"
-
-
-def test_another_error_is_a_warning_until_the_test_names_its_refusals(bank):
+def test_another_error_is_a_finding_until_the_test_names_it(bank):
     def refuse():
         raise KeyError("cents")
 
-    with pytest.warns(RaceWarning, match="No serial order ends as a2b1 does: caller A fails with KeyError"):
-        bank.search(**take(bank, refuse))
-    assert bank.fails(**take(bank, refuse), refusals=[])["found"] == "caller A fails with KeyError: 'cents'"
+    assert bank.fails(**take(bank, refuse))["found"] == "caller A fails with KeyError: 'cents'"
     assert bank.passes(**take(bank, refuse), refusals=[LookupError])["warnings"] == []
 
 
@@ -139,7 +132,7 @@ def test_two_winners_are_found_although_the_state_is_right(bank):
     def redeem(_):
         return not bank.redis.exists("used") and bank.redis.set("used", 1)
 
-    options = {"observe": lambda: bank.redis.exists("used"), "refusals": []}
+    options = {"observe": lambda: bank.redis.exists("used")}
     assert bank.fails(redeem, **options)["found"] == "caller A answers True, caller B answers True, the state is 1"
     bank.passes(lambda _: (bank.redis.exists("cents"), bank.redis.setnx("used", 1)), **options)
     assert "were not compared" in str(bank.passes(lambda _: (redeem(0), time.time_ns()), **options)["notes"])
@@ -160,11 +153,10 @@ def test_a_client_that_timed_out_while_it_was_held_proves_nothing(bank):
         finally:
             waiting.clear()
 
-    with pytest.warns(RaceWarning, match="A client timed out while it was held"):
-        bank.search(deposit, only="a1b1", refusals=[])
-    hasty.set_retry(Retry(NoBackoff(), 1))
-    with pytest.raises(RaceUndecided, match="the wrong state of a1b1 proves nothing"):
-        bank.search(deposit, only="a1b1", refusals=[])
+    for retries in (0, 1):
+        hasty.set_retry(Retry(NoBackoff(), retries))
+        with pytest.raises(RaceUndecided, match="the run a1b1 proves nothing"):
+            bank.search(deposit, only="a1b1")
 
 
 def test_a_long_story_shows_the_conflict_and_folds_the_rest(bank):

@@ -145,14 +145,13 @@ def test_the_exit_status_tells_a_pass_from_no_verdict(tmp_path, bank):
     assert bank.redis.get("n") == b"2"
 
 
-def test_pytest_django_with_a_doubt_in_the_summary(tmp_path, bank):
+def test_pytest_django_with_an_error_that_no_serial_order_has(tmp_path, bank):
     (tmp_path / "mysite").mkdir()
     (tmp_path / "mysite/settings.py").write_text(SETTINGS)
     (tmp_path / "mysite/race_settings.py").write_text(block("python", "from .settings"))
     options = "-p pytest_django.plugin --ds mysite.race_settings"
     ended = run_pytest(tmp_path, PYTEST_DJANGO, HOLDFAST_TEST_POSTGRES=bank.url, PYTEST_ADDOPTS=options)
-    assert ended.returncode == 0, ended.stdout + ended.stderr
-    assert re.search("(?s)warnings summary.*RaceWarning: .*IntegrityError.* 1 passed, 1 warning ", ended.stdout)
+    assert re.search("(?s)Unexpected error.*IntegrityError.* 1 failed", ended.stdout), ended.stdout + ended.stderr
     late = options.replace("race_settings", "settings")
     ended = run_pytest(tmp_path, PYTEST_DJANGO, DATABASE_URL=bank.url, PYTEST_ADDOPTS=late)
     assert "at the top of your test settings" in ended.stdout

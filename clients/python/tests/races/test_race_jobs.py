@@ -30,8 +30,16 @@ class Service(http.server.BaseHTTPRequestHandler):
         self.server.effects.append(self.path)
         self.do_GET()
 
+    do_PUT = do_POST
+
+    def do_DELETE(self):
+        self.send_response(404 if self.path in self.server.effects else 204)
+        self.server.effects.append(self.path)
+        self.end_headers()
+
     def do_GET(self):
-        body = json.dumps({"id": len(self.server.effects)}).encode()
+        feed = {"/feed?after=0": [1, 2], "/feed?after=2": []}
+        body = json.dumps(feed.get(self.path, {"id": len(self.server.effects)})).encode()
         self.send_response(200)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(body)))
@@ -76,8 +84,8 @@ class Shop:
         assert process.returncode == status
         return process
 
-    def titles(self, words, status=1, **variables):
-        report = json.loads(self.run(f"jobs:{words} --yes --json", status, **variables).stdout)
+    def titles(self, words, status=1, module="jobs", **variables):
+        report = json.loads(self.run(f"{module}:{words} --yes --json", status, **variables).stdout)
         return [finding["title"] for finding in report["findings"]]
 
 
@@ -100,7 +108,8 @@ def shop(tmp_path):
     [
         ("mail_each ann@example.com bob@example.com", "An effect is lost after a crash: mail", 2),
         ("retry_with_new_key cents=500", "An effect is repeated after a lost reply: POST to 127.0.0.1", 1),
-        ("follow_up --setup jobs:order", "An effect is repeated after a crash: enqueue of jobs.mail_each", 0),
+        ("follow_up --setup jobs:order", "An effect is repeated after a crash: POST to 127.0.0.1", 1),
+        ("invite", "An effect is repeated after a crash: mail", 1),
         ("download", "Data is lost or wrong after a crash: files *.json", 0),
         ("stay_in_progress --setup jobs:connect", "Data is lost or wrong after a crash: job_orders", 1),
         ("add_points --setup jobs:order", "Data is lost or wrong after a crash: job_orders", 0),
@@ -112,8 +121,70 @@ def test_a_mistake_is_found_and_its_repair_passes(shop, words, title, effects, i
     if is_repaired:
         assert shop.titles(words, status=0, REPAIRED="1") == []
     else:
-        assert shop.titles(words) == [title]
+        assert title in shop.titles(words)
     assert len(shop.effects) == effects
+
+
+@pytest.mark.parametrize(
+    ("words", "title"),
+    [
+        ("key_in_memory", "An effect is repeated after a crash: POST to 127.0.0.1"),
+        ("key_of_import", "An effect is repeated after a crash: POST to 127.0.0.1"),
+        ("key_of_the_day", "An effect is repeated after a crash: POST to 127.0.0.1"),
+        ("other_content", "An effect is repeated after a crash: POST to 127.0.0.1"),
+        ("put_stock", "An effect is repeated after a crash: PUT to 127.0.0.1"),
+        ("in_threads", "An effect is repeated after a crash: POST to 127.0.0.1"),
+        ("skip_if_locked", "Data is lost or wrong after a crash: Redis key statement:july"),
+        ("wait_for_lock", "Data is lost or wrong after a crash: Redis key statement:july"),
+        ("stale_claim", "Data is lost or wrong after a crash: parcels"),
+        ("wallet", "Data is lost or wrong after a crash: Redis key wallet"),
+        ("announce", "An effect is repeated after a crash: PUBLISH"),
+        ("convert", "Data is lost or wrong after a crash: files *.txt"),
+        ("remove_server", "A call fails after a crash: urllib.error.HTTPError"),
+        ("follow_feed", "Data is lost or wrong after a crash: Redis key events"),
+        ("refresh --setup deaths:views", "Data is lost or wrong after a crash: totals"),
+    ],
+)
+def test_a_repetition_is_no_kinder_than_life(shop, words, title):
+    words += "" if "--setup" in words else " --setup deaths:reset"
+    assert title in shop.titles(words, module="deaths")
+    (shop.folder / "out.txt").unlink(missing_ok=True)
+    assert shop.titles(words, status=0, module="deaths", REPAIRED="1") == []
+
+
+@pytest.mark.parametrize("library", ["celery", "dramatiq", "huey", "django", "rq"])
+def test_an_enqueued_task_runs_with_the_retries_of_its_library(shop, library):
+    output = shop.run(f"libraries:with_{library} -y", 1).stdout
+    assert "With POST to 127.0.0.1/pay, it happens 2 times" in output and shop.effects == ["/pay"]
+    shop.run(f"libraries:with_{library} -y", 0, REPAIRED="1")
+
+
+@pytest.mark.parametrize(
+    ("job", "name"),
+    [
+        ("deaths:random_number", "Redis key dice.value"),
+        ("deaths:metric", "datagram"),
+        ("deaths:talking_program", f"program {Path(sys.executable).name}"),
+        ("deaths:unpack", "program sh"),
+        ("deaths:open_file", "file open.txt"),
+        ("libraries:send_elsewhere", "enqueue of billing.charge"),
+    ],
+)
+def test_what_is_not_compared_has_no_verdict_until_it_is_named(shop, job, name):
+    assert f"give --ignore '{name}'" in shop.run(f"{job} -y", 2).stdout
+    shutil.rmtree(shop.folder / "unpacked", ignore_errors=True)
+    shop.run(f"{job} -y --ignore '{name}'", 0)
+
+
+def test_a_periodic_job_may_skip_its_work_behind_a_dead_lock(shop):
+    shop.run("deaths:skip_if_locked --setup deaths:reset -y --ignore 'early repetition'", 0)
+
+
+def test_the_copies_are_faithful(shop):
+    shop.run("deaths:as_clerk --setup deaths:clerk -y", 0)
+    shop.run("deaths:through_link -y", 0)
+    shop.run("deaths:read_types --setup deaths:all_types -y", 0)
+    assert "too large to copy" in shop.run("deaths:read_history --setup deaths:views -y", 2).stdout
 
 
 def test_a_finding_has_its_line_its_files_and_a_replay(shop):
@@ -134,7 +205,7 @@ def test_a_difference_that_is_named_does_not_count(shop):
 
 
 def test_programs_and_files_have_only_the_effects_of_the_first_call(shop):
-    assert shop.titles("print_label") == ["An effect is repeated after a crash: program sh"]
+    assert shop.titles("print_label") == ["Data is lost or wrong after a crash: files *.log"]
     assert (shop.folder / "printer.log").read_text() == "printed\n"
     (shop.folder / "ledger.txt").write_text("opened\n")
     assert shop.titles("append_line") == ["Data is lost or wrong after a crash: files *.txt"]

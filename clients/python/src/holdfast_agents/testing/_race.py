@@ -121,8 +121,7 @@ class Race:
             setup: Resets all data before each run.
             observe: Returns the state, which is compared with `==`, or asserts a rule.
             refusals: The classes of errors, and the answers, with which a caller may refuse its work. Any other error
-                or answer that no serial order has fails the test. Without this list, only a deadlock or an evident bug
-                does, and the others give a `RaceWarning`.
+                or answer that no serial order has fails the test.
             faults: The faults to inject: "expiry", "minority", "restart", "early-expiry", "crash", "retry" and
                 "key-expiry". The default is the first, or with three lock nodes or more the first four.
             accept_expiry: Whether the test passes although a lease that expires leads to a wrong state.
@@ -185,7 +184,6 @@ def _search(given: dict[str, Any], nodes: int | None) -> Search:
         "acceptsExpiry": bool(given["accept_expiry"]),
         "only": None if given["only"] is None else str(given["only"]),
         "faults": None if given["faults"] is None else [str(fault) for fault in given["faults"]],
-        "namesRefusals": given["refusals"] is not None,
         "nodes": nodes,
     }
     return Search(race_host(), functions, options, Results(given["refusals"] or []))

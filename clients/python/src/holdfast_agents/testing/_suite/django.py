@@ -12,7 +12,7 @@ from .arguments import fresh
 from .copies import address_of
 from .patching import installed, wrap
 from .recorder import Recorder
-from .replay import Setting
+from .setting import Setting
 
 
 def attach(recorder: Recorder) -> None:
@@ -75,6 +75,9 @@ def _prepare(recorder: Recorder, setting: Setting) -> None:
     for database in installed("django.db").connections.settings.values():
         # The threads of a pool have not come along into the fork.
         database["OPTIONS"].pop("pool", None)
+    # A job's process makes its own connection, with all that Django sets there.
+    for database in installed("django.db").connections.all() if recorder.is_job else ():
+        database.connection = None
     # The test client would keep a copy of each template's context.
     installed("django.test.signals").template_rendered.receivers = []
 

@@ -7,11 +7,10 @@ import weakref
 from collections.abc import Callable
 from typing import Any
 
-from .._race_callers import current_part
 from .copies import address_of, query_at
 from .patching import give_each_caller_its_own, installed, wrap
 from .recorder import Recorder
-from .replay import Setting
+from .setting import Setting
 
 
 class Drivers:
@@ -52,10 +51,16 @@ class Drivers:
             original(connection, *arguments, **named)
             self._note(connection, address_of(connection))
 
+        def reopen(isolation_level: Any, options: dict[str, Any]) -> Any:
+            connection: Any = psycopg.connect(**options)
+            connection.isolation_level = isolation_level
+            return connection
+
         def prepare(setting: Setting) -> None:
             for connection in setting.instances(psycopg.Connection):
                 options = {name: getattr(connection, name) for name in ("autocommit", "row_factory", "cursor_factory")}
-                _replace_connection(connection, functools.partial(psycopg.connect, **options), setting)
+                options["context"] = connection.adapters
+                give_each_caller_its_own(connection, functools.partial(reopen, connection.isolation_level, options))
             # The threads of a pool have not come along into the fork.
             for pool in setting.instances(getattr(installed("psycopg_pool"), "ConnectionPool", None)):
                 make = functools.partial(installed("psycopg_pool").NullConnectionPool, kwargs=pool.kwargs, open=True)
@@ -90,14 +95,15 @@ class Drivers:
             self._note(connection, address_of(connection))
             return connection
 
-        def reopen(autocommit: bool, cursor_factory: Any) -> Any:
+        def reopen(autocommit: bool, isolation_level: Any, cursor_factory: Any) -> Any:
             connection: Any = psycopg2.connect("", cursor_factory=cursor_factory)
-            connection.autocommit = autocommit
+            connection.set_session(isolation_level, autocommit=autocommit)
             return connection
 
         def prepare(setting: Setting) -> None:
             for one in setting.instances(Connection):
-                _replace_connection(one, functools.partial(reopen, one.autocommit, one.cursor_factory), setting)
+                connect = functools.partial(reopen, one.autocommit, one.isolation_level, one.cursor_factory)
+                give_each_caller_its_own(one, connect)
 
         wrap(psycopg2, "_connect", connect)
         self._recorder.adapters.append(prepare)
@@ -125,12 +131,6 @@ class Drivers:
         for name in ("execute", "executemany", "fetch", "fetchrow", "fetchval"):
             wrap(asyncpg.Connection, name, self._locate)
         self._recorder.adapters.append(prepare)
-
-
-def _replace_connection(shared: Any, connect: Callable[[], Any], setting: Setting) -> None:
-    """Each call gets a new connection, because a crash cuts the old one."""
-    own: dict[str, Any] = give_each_caller_its_own(shared, connect)
-    setting.after_call.append(lambda: own.pop(current_part.get()).close())
 
 
 def _is_closed(connection: Any) -> bool:

@@ -8,30 +8,35 @@ from collections.abc import Callable
 from typing import Literal, TypeVar
 
 from .._race_callers import Stopped, current_part
-from .._race_host import Message
+from .shared import SharedTables
 from .sites import Project
 
 T = TypeVar("T")
 
 
 class Effects:
-    """It lives in a fork. `locate` notes the line at which the present caller is about to wait."""
+    """It lives in a fork."""
 
-    def __init__(self, project: Project, directory: str, locate: Callable[[], None]) -> None:
+    def __init__(self, project: Project, directory: str) -> None:
         self.project: Project = project
-        self.seen: list[Message] = []
+        self.shared: SharedTables = SharedTables()
+        """It is emptied before each run."""
         self.crashed: set[str] = set()
-        """The callers that have crashed and are still unwinding. They must have no further effect."""
-        self.loses_reply: bool = False
-        """Whether the request that waits for its turn is to have its effect, and get no reply."""
+        """The threads that have crashed and are still unwinding. They must have no further effect."""
         self._proxy: str = os.path.join(directory, "redis")
-        self._locate: Callable[[], None] = locate
         self._steps: dict[str, int] = {}
 
     def reset(self) -> None:
-        self.seen.clear()
+        self.shared.clear()
         self.crashed.clear()
-        self.loses_reply = False
+
+    def locate(self) -> None:
+        """Note the line at which the present caller is about to wait."""
+        self.shared.put("sites", current_part.get(), self.project.present_site())
+
+    def lose_reply(self) -> None:
+        """Let the request that waits for its turn have its effect, and get no reply."""
+        self.shared.put("faults", "reply")
 
     def check_alive(self) -> None:
         if current_part.get() in self.crashed:
@@ -40,7 +45,7 @@ class Effects:
     def step(self, kind: Literal["read", "write", "request"], text: str) -> bool:
         """Wait until the host lets the caller go on, as it does for a command. Return False if the reply is lost."""
         self.check_alive()
-        self._locate()
+        self.locate()
         self._steps[current_part.get()] = self._steps.get(current_part.get(), 0) + 1
         argument: bytes = f"holdfast-effect {kind} {text[:200]}".encode(errors="replace")
         # A test may have replaced the class in the module `socket`.
@@ -56,13 +61,14 @@ class Effects:
             connection.close()
         if not is_alive:
             raise Stopped
-        is_lost, self.loses_reply = self.loses_reply, False
+        if is_lost := self.shared["faults"].get("reply"):
+            self.shared.put("faults", "reply", False)
         return not is_lost
 
-    def add(self, name: str, *, key: str | None = None, content: str = "", helpers: str | None = None) -> None:
-        """Effects with one name and one key count once. `helpers` is that of `Project.present_site`."""
+    def add(self, name: str, *, helpers: str | None = None, **fields: object) -> None:
+        """`fields` are those of `SideEffect` in the host. `helpers` is that of `Project.present_site`."""
         self.check_alive()
-        self.seen.append({"name": name, "key": key, "content": content, "site": self.project.present_site(helpers)})
+        self.shared.add("effects", {"name": name, "site": self.project.present_site(helpers)} | fields)
 
     def unless_counted(self, call: Callable[[], T], count: Callable[[], None]) -> T:
         """Call `count` after `call`, unless a lower layer has made a step of that call already."""

@@ -15,8 +15,8 @@ from typing import Any
 
 from .patching import give_each_caller_its_own, installed, wrap
 from .recorder import Recorder
-from .replay import Setting
 from .services import Services
+from .setting import Setting
 from .tape import Exchange
 
 _HTTPX: tuple[str, ...] = ("httpx", "httpx2")

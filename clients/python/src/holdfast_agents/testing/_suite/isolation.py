@@ -4,31 +4,26 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import ctypes
 import errno
 import fcntl
 import os
-import platform
+import re
 import socket
 import stat
-import struct
 import sys
 import traceback
 from collections.abc import Callable
 from typing import Any
 from urllib.parse import SplitResult, urlsplit
 
+from . import seccomp
 from .patching import installed, replace, wrap
 
-# For each machine: the kernel's AUDIT_ARCH, and the number of the system call `socket`.
-_ARCHITECTURES: dict[str, tuple[int, int]] = {"x86_64": (0xC000003E, 41), "aarch64": (0xC00000B7, 198)}
-_IO_URING_SETUP: int = 425
-_PR_SET_SECCOMP: int = 22
-_PR_SET_NO_NEW_PRIVS: int = 38
-_SECCOMP_MODE_FILTER: int = 2
 _PROGRAM_EVENTS: frozenset[str] = frozenset(
     {"os.exec", "os.fork", "os.forkpty", "os.posix_spawn", "os.system", "subprocess.Popen"}
 )
+# The twin has so many databases, and another server may have more.
+REDIS_DATABASES: int = 16
 WRITING_FLAGS: int = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 # For each audit event that changes files: the places of its paths among the arguments, each with that of its folder.
 _FILE_EVENTS: dict[str, list[tuple[int, int | None]]] = {
@@ -92,30 +87,17 @@ def forbid_network() -> None:
 
     It holds for this thread and those that it starts, and a fork has no others.
     """
-    if (machine := platform.machine()) not in _ARCHITECTURES:
-        raise OSError(errno.ENOSYS, f"the network cannot be closed on {machine}")
-    architecture, socket_call = _ARCHITECTURES[machine]
-    load, jump_if_equal, answer = 0x20, 0x15, 0x06
-    # An instruction has its code, how many others it skips if true and if false, and its operand. See seccomp(2).
-    instructions: list[tuple[int, int, int, int]] = [
-        (load, 0, 0, 4),  # The architecture
-        (jump_if_equal, 0, 6, architecture),
-        (load, 0, 0, 0),  # The number of the system call
-        (jump_if_equal, 4, 0, _IO_URING_SETUP),
-        (jump_if_equal, 0, 2, socket_call),
-        (load, 0, 0, 16),  # Its first argument
-        (jump_if_equal, 0, 1, socket.AF_UNIX),
-        (answer, 0, 0, 0x7FFF0000),  # SECCOMP_RET_ALLOW
-        (answer, 0, 0, 0x00050000 | errno.EACCES),  # SECCOMP_RET_ERRNO
-    ]
-    code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *one) for one in instructions))
-    program = ctypes.create_string_buffer(struct.pack("HP", len(instructions), ctypes.addressof(code)))
-    prctl: Any = ctypes.CDLL(None, use_errno=True).prctl
-    prctl.argtypes = [ctypes.c_int] + [ctypes.c_ulong] * 4
-    if prctl(_PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) or prctl(
-        _PR_SET_SECCOMP, _SECCOMP_MODE_FILTER, ctypes.addressof(program), 0, 0
-    ):
-        raise OSError(ctypes.get_errno(), "the kernel does not let seccomp close the network")
+    calls: dict[str, int] = seccomp.system_calls()
+    seccomp.install(
+        [
+            (seccomp.JUMP_IF_EQUAL, 4, 0, calls["io_uring_setup"]),
+            (seccomp.JUMP_IF_EQUAL, 0, 2, calls["socket"]),
+            seccomp.load_argument(0),
+            (seccomp.JUMP_IF_EQUAL, 0, 1, socket.AF_UNIX),
+            (seccomp.ANSWER, 0, 0, seccomp.ALLOW),
+            (seccomp.ANSWER, 0, 0, seccomp.REFUSE),
+        ]
+    )
 
 
 def refuse_outside_calls(directory: str, note: Callable[[str], object]) -> None:
@@ -138,8 +120,11 @@ def _outside_call(event: str, arguments: tuple[Any, ...], directory: str) -> str
         return f"it starts a program, {advice}"
     if event == "sqlite3.connect" and arguments[0] != ":memory:":
         return "it opens a file of SQLite. Let it use PostgreSQL"
-    # Datagrams carry metrics, whose clients ignore the kernel's refusal.
     if event == "socket.getaddrinfo" and arguments[3] != socket.SOCK_DGRAM:
+        # These clients resolve their server's name, although they are led to the twin.
+        packages = (frame.f_globals.get("__package__") for frame, _ in traceback.walk_stack(sys._getframe()))
+        if not {"redis", "valkey"}.isdisjoint(packages):
+            return None
         return f"it calls an outside service at {arguments[0]}, {advice}"
     if event == "socket.__new__" and arguments[1] in (socket.AF_INET, socket.AF_INET6):
         # urllib3 tries whether the machine has IPv6 when it is imported.
@@ -152,14 +137,18 @@ def _outside_call(event: str, arguments: tuple[Any, ...], directory: str) -> str
     return None
 
 
-def lead_to_postgres(directory: str, url: str, check: Callable[[], None]) -> None:
-    """Lead every connection of the drivers to the twin, whatever address the application gives them."""
+def lead_to_postgres(directory: str, url: str, settings: Callable[[], dict[str, str]]) -> None:
+    """Lead every connection of the drivers to the twin, whatever address the application gives them.
+
+    `settings` returns those that a session has on the application's server.
+    """
     parts: SplitResult = urlsplit(url)
     login: dict[str, Any] = {"host": directory, "port": 5432, "user": parts.username, "password": parts.password}
 
     def redirected(given: dict[str, Any]) -> dict[str, Any]:
-        check()
-        kept: dict[str, Any] = {name: given[name] for name in ("options", "client_encoding") if name in given}
+        options: list[str] = ["-c " + re.sub(r"[\\ ]", r"\\\g<0>", "=".join(one)) for one in settings().items()]
+        kept: dict[str, Any] = {name: given[name] for name in ("client_encoding",) if name in given}
+        kept["options"] = " ".join([*options, given.get("options", "")])
         return kept | login | {"dbname": parts.path[1:], "sslmode": "disable"}
 
     # libpq would take from these what the parameters leave out.
@@ -185,7 +174,7 @@ def lead_to_postgres(directory: str, url: str, check: Callable[[], None]) -> Non
     if asyncpg := installed("asyncpg.connect_utils"):
 
         def parse(original: Callable[..., Any], **given: Any) -> Any:
-            check()
+            given["server_settings"] = settings() | (given["server_settings"] or {})
             return original(**given | login | {"database": parts.path[1:], "ssl": False})
 
         wrap(asyncpg, "_parse_connect_arguments", parse)
@@ -197,6 +186,7 @@ def lead_to_redis(directory: str) -> None:
 
     def connect(connection: Any) -> socket.socket:
         connection.username = connection.password = connection.credential_provider = None
+        connection.db = int(connection.db or 0) % REDIS_DATABASES
         opened = socket.socket(socket.AF_UNIX)
         opened.connect(path)
         return opened

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import fnmatch
 import functools
 import importlib
 import inspect
@@ -14,7 +15,6 @@ import json
 import os
 import re
 import sys
-import time
 import traceback
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -24,14 +24,18 @@ from ..._process import set_up_django
 from ...errors import Error
 from .._race_callers import current_part
 from .._race_host import Message
+from . import queues
+from .clock import Clock
 from .drivers import Drivers
-from .job_call import job_call
-from .patching import rebind
+from .files import open_files
+from .module_values import Values, module_values, set_values, values_of_another_process
+from .queues import huey
+from .queues.broker import Broker
+from .queues.delivery import Example, finish
 from .races import Races
-from .replay import Setting
-from .services import read_again
-
-_LONGEST_SLEEP: float = 0.02
+from .services import ask_again, serving_reads
+from .setting import Setting
+from .sites import Project
 
 
 class _Failure(Exception):
@@ -39,37 +43,64 @@ class _Failure(Exception):
 
 
 def _check(settings: Message) -> Message:
+    def load() -> Any:
+        set_up_django()
+        return _find(settings["function"])
+
     sys.path.insert(0, os.getcwd())
+    project = Project(Path.cwd())
+    other_values: Values = values_of_another_process(project, load)
     session: Message = {"isJob": True, "baseline": "", "accepts": False}
-    session |= {name: settings.get(name) for name in ("budget", "replay", "ignored")}
+    session |= {"budget": settings["budget"], "replay": settings.get("replay")}
+    session["ignored"] = settings["ignored"] + queues.OWN_KEYS
     with contextlib.ExitStack() as resources:
         races = resources.enter_context(contextlib.closing(Races(Path.cwd(), session, lambda _: None)))
         drivers = Drivers(races.recorder)
         loop = resources.enter_context(contextlib.closing(asyncio.new_event_loop()))
         asyncio.set_event_loop(loop)
         with _users_code("the import"):
-            set_up_django()
-            job: Any = _find(settings["function"])
+            job: Any = load()
+            own_values: Values = module_values(project)
             set_up: Any = _find(settings["setup"]) if settings.get("setup") else lambda: None
+        changed: Values = {name: value for name, value in other_values.items() if own_values.get(name, value) != value}
         context: dict[str, Any] = {}
         with _users_code("the set-up"):
             given: Any = _set_up(set_up, context, loop, resources)
-        arguments, named = _arguments(settings["arguments"], given)
-        call: Callable[[], Any] = job_call(job, settings["jobID"], context, *arguments, **named)
+        name: str = settings["function"]
+        example = Example(name, job, settings["jobID"], context, _arguments(settings["arguments"], given))
+        broker = Broker(settings["ignored"])
+        queues.intercept(broker.send)
+        call: Callable[[], None] = functools.partial(broker.work, queues.delivery_of(example))
         races.attach()
-        races.recorder.adapters.append(_shorten_sleeps)
-        with (
-            races.recorder.test(settings["function"], settings["command"]),
-            races.recorder.operation("job", settings["function"], call) as recording,
-        ):
+
+        def prepare(setting: Setting) -> None:
+            setting.before_call.append(lambda: set_values(changed if current_part.get() == "b" else {}))
+
+        races.recorder.adapters += [Clock.install, broker.prepare, huey.prepare, prepare]
+        with races.recorder.test(name, settings["command"]), races.recorder.operation("job", name, call) as recording:
             drivers.copy_rows()
+            files: dict[str, int] = open_files()
             if recording.obstacle is None:
                 with _users_code("the first call"):
-                    if inspect.isgenerator(result := _finish(call(), loop)) or inspect.isasyncgen(result):
-                        raise _Failure(f"{settings['function']} is a generator, so its call does nothing")
-        read_again(races.recorder, recording.tape)
-        races.race_chosen()
+                    call()
+            recording.obstacle = recording.obstacle or _unseen_file(files, settings["ignored"])
+        broker.close()
+        ask_again(races.recorder, recording.tape)
+        with serving_reads(races.recorder, races.directory):
+            races.race_chosen()
         return races.recorder.ask(finish=[])
+
+
+def _unseen_file(before: dict[str, int], ignored: list[str]) -> str | None:
+    after: dict[str, int] = open_files()
+    for path in before:
+        name: str = f"file {os.path.relpath(path)}"
+        if after.get(path) != before[path] and not any(fnmatch.fnmatchcase(name, pattern) for pattern in ignored):
+            return (
+                f"it writes the {name}, which was open before the call and is not compared. If that does no harm, "
+                f"give --ignore '{name}'"
+            )
+    return None
 
 
 @contextlib.contextmanager
@@ -97,13 +128,9 @@ def _find(name: str) -> Any:
     return found
 
 
-def _finish(result: Any, loop: asyncio.AbstractEventLoop) -> Any:
-    return loop.run_until_complete(result) if inspect.iscoroutine(result) else result
-
-
 def _set_up(function: Any, context: Message, loop: asyncio.AbstractEventLoop, resources: contextlib.ExitStack) -> Any:
     """A generator goes on after the test, as a fixture of pytest does."""
-    result: Any = _finish(function(context) if "ctx" in inspect.signature(function).parameters else function(), loop)
+    result: Any = finish(function(context) if "ctx" in inspect.signature(function).parameters else function())
     if inspect.isgenerator(result):
         resources.callback(next, result, None)
         return next(result)
@@ -132,19 +159,6 @@ def _value(word: str) -> Any:
         return json.loads(word)
     except ValueError:
         return word
-
-
-def _shorten_sleeps(setting: Setting) -> None:
-    """A backoff or a pause would be paid in each of many repetitions."""
-
-    def shortened(sleep: Callable[..., Any]) -> Callable[..., Any]:
-        @functools.wraps(sleep)
-        def short(delay: float, *arguments: Any, **named: Any) -> Any:
-            return sleep(delay if current_part.get() == "setup" else min(delay, _LONGEST_SLEEP), *arguments, **named)
-
-        return short
-
-    rebind(setting.objects, {sleep: shortened(sleep) for sleep in (time.sleep, asyncio.sleep)})
 
 
 def _main() -> None:

@@ -10,7 +10,7 @@ from typing import Any
 from .effects import Effects
 from .patching import installed, replace, wrap
 from .recorder import Recorder
-from .replay import Setting
+from .setting import Setting
 
 
 def attach(recorder: Recorder) -> None:
@@ -23,11 +23,11 @@ def _prepare(setting: Setting) -> None:
         _count_backends(base.BaseEmailBackend, setting.effects)
 
 
-def _add(effects: Effects, recipients: list[str], subject: object, message_id: object) -> None:
+def _add(effects: Effects, recipients: list[str], text: str, message_id: object) -> None:
     for recipient in recipients:
         # Most projects send all mails through one module, whose line would tell nothing about the cause.
         key: str | None = f"{message_id} {recipient}" if message_id else None
-        effects.add("mail", key=key, content=f"to {recipient}: {subject}", helpers="mail")
+        effects.add("mail", key=key, content=f"to {recipient}: {text}", helpers="mail")
 
 
 def _answer_smtp(effects: Effects) -> None:
@@ -35,7 +35,11 @@ def _answer_smtp(effects: Effects) -> None:
         recipients: list[str] = [to_addrs] if isinstance(to_addrs, str) else list(to_addrs)
         message = email.message_from_bytes(msg.encode() if isinstance(msg, str) else msg)
         is_answered: bool = effects.step("request", f"mail to {', '.join(recipients)}")
-        _add(effects, recipients, message["Subject"], message["Message-ID"])
+        parts: list[Any] = [
+            part.get_payload(decode=True) for part in message.walk() if "text" in part.get_content_type()
+        ]
+        body: str = b" ".join(filter(None, parts)).decode(errors="replace")
+        _add(effects, recipients, f"{message['Subject']} {body}", message["Message-ID"])
         if not is_answered:
             raise SMTPServerDisconnected("Connection unexpectedly closed")
         return {}
@@ -68,7 +72,7 @@ def _count_backends(base: Any, effects: Effects) -> None:
             for message in messages:
                 headers: dict[str, Any] = {name.lower(): value for name, value in message.extra_headers.items()}
                 effects.step("write", f"mail to {', '.join(map(str, message.recipients()))}")
-                _add(effects, message.recipients(), message.subject, headers.get("message-id"))
+                _add(effects, message.recipients(), f"{message.subject} {message.body}", headers.get("message-id"))
 
         return effects.unless_counted(lambda: original(backend, messages), count)
 

@@ -12,7 +12,7 @@ from unittest import mock
 from .._race_callers import current_part
 from .patching import wrap
 from .recorder import Recorder
-from .replay import Setting
+from .setting import Setting
 
 
 class _Script(Iterator[Any]):

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from .._race_host import Message, RaceHost
-from . import django, files, http_clients, mail, mocks, programs, queues, redis, sqlalchemy, starlette, tasks
+from . import datagrams, django, files, http_clients, mail, mocks, programs, queues, redis, sqlalchemy, starlette, tasks
 from .recorder import Chosen, Recorder, reply_of
 from .sites import Project
 
@@ -26,13 +26,13 @@ class Races:
         self._tell: Callable[[str], None] = tell
         self._similar: deque[Chosen] = deque()
         with contextlib.ExitStack() as resources:
-            self._directory: str = os.path.realpath(tempfile.mkdtemp(prefix="holdfast-"))
-            resources.callback(shutil.rmtree, self._directory, ignore_errors=True)
+            self.directory: str = os.path.realpath(tempfile.mkdtemp(prefix="holdfast-"))
+            resources.callback(shutil.rmtree, self.directory, ignore_errors=True)
             # Without these variables the host starts servers of its own, which it may empty.
             self._host: RaceHost = RaceHost(dict(os.environ, HOLDFAST_TEST_REDIS="", HOLDFAST_TEST_POSTGRES=""))
             resources.callback(self._host.close)
             self.recorder: Recorder = Recorder(self._host, Project(root), is_job=settings.get("isJob", False))
-            self.recorder.ask(begin=settings | {"directory": self._directory})
+            self.recorder.ask(begin=settings | {"directory": self.directory})
             self._resources: contextlib.ExitStack = resources.pop_all()
 
     def attach(self) -> None:
@@ -49,6 +49,7 @@ class Races:
             mail,
             programs,
             files,
+            datagrams,
         ):
             adapter.attach(self.recorder)
 
@@ -74,7 +75,7 @@ class Races:
 
     def _race(self, chosen: Chosen) -> None:
         twins: Message = {
-            "directory": self._directory,
+            "directory": self.directory,
             "databaseURL": self._host.environments(None)["setup"].get("DATABASE_URL", ""),
         }
         try:

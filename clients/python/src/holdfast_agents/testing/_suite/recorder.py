@@ -16,7 +16,9 @@ from ...errors import Invalid
 from .._race_host import Message, RaceHost
 from .copies import Obstacle, Query, Rows, query_through, read_keys, redis_server, variables_of
 from .fork import Channel, Fork
-from .replay import Call, Replay, Setting
+from .isolation import REDIS_DATABASES
+from .replay import Replay
+from .setting import Call, Setting
 from .sites import Project
 from .tape import Tape
 
@@ -203,6 +205,8 @@ class Recorder:
                         )
                     recording.redis_server = server
                     if (database := int(connection.db or 0)) not in recording.keys:
+                        if any((other - database) % REDIS_DATABASES == 0 for other in recording.keys):
+                            raise Obstacle(f"its databases of Redis need numbers below {REDIS_DATABASES}")
                         recording.keys[database] = read_keys(connection, package)
 
     @contextlib.contextmanager
@@ -227,7 +231,7 @@ class Recorder:
             recording.database = variables
             recording.rows = Rows.read(query)
             if recording.rows.schema not in self._schemas:
-                self.ask(schema={"id": len(self._schemas), "variables": variables})
+                self.ask(schema={"id": len(self._schemas), "variables": variables, "roles": recording.rows.roles})
                 self._schemas[recording.rows.schema] = len(self._schemas)
 
     def _note_insertions(self, recording: Recording) -> None:
@@ -266,12 +270,17 @@ class Recorder:
             inserted = {key for one in between if one.name == first.name for key in one.inserted}
             rows = rows.with_rows_of(recording.rows, unless=inserted)
         tapes: bytes = pickle.dumps((first.tape, recording.tape))
-        order: Message = {"first": first.number, "tapes": base64.b64encode(tapes).decode(), "hasDatabase": bool(rows)}
+        order: Message = {
+            "first": first.number,
+            "tapes": base64.b64encode(tapes).decode(),
+            "database": rows and rows.settings,
+        }
         snapshot: Message = {
             "operation": operation | {"earlier": earlier},
             "isSimilar": choice["isSimilar"],
             "schema": rows and self._schemas[rows.schema],
             "rows": rows.json() if rows else "{}",
+            "leftOut": rows.left_out if rows else [],
             "keys": [key for keys in (recording.keys | first.keys).values() for key in keys],
         }
         return order, snapshot
@@ -279,10 +288,11 @@ class Recorder:
     def _serve(self, channel: Channel) -> None:
         messages: Iterator[Message] = iter(channel)
         twins: Message = next(messages)
-        self._replay = Replay(self.project, channel.send)
+        replay = Replay(self.project, channel.send, is_job=self.is_job)
         failure: str | None = None
         try:
-            self._replay.prepare(twins, self.adapters)
+            replay.prepare(twins, self.adapters)
+            self._replay = replay
         except Exception as error:
             failure = f"its process could not be prepared: {type(error).__name__}: {error}"
         for message in messages:
@@ -290,12 +300,12 @@ class Recorder:
                 if "id" in message:
                     channel.send({"id": message["id"], "result": {"error": failure}})
             elif "id" in message:
-                self._replay.handle(message)
+                replay.handle(message)
             else:
                 tapes: tuple[Tape, Tape] = pickle.loads(base64.b64decode(message["tapes"]))
                 first = Call(self._recordings[message["first"] - 1].repeat, tapes[0])
                 second = Call(self._recordings[-1].repeat, tapes[1])
-                self._replay.begin(first, second, has_database=message["hasDatabase"])
+                replay.begin(first, second, database=message["database"])
 
 
 def reply_of(message: Message) -> Message:

@@ -8,7 +8,7 @@ from typing import Any
 
 from .patching import give_each_caller_its_own, installed, wrap
 from .recorder import Recorder
-from .replay import Setting
+from .setting import Setting
 
 
 def attach(recorder: Recorder) -> None:

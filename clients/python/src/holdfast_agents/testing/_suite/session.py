@@ -40,6 +40,7 @@ class SuiteRaces:
             "accepts": option.races_accept,
             "acceptsPartial": option.races_accept_partial,
             "replay": option.races_replay,
+            "ignored": option.races_ignore,
         }
         try:
             self._races: Races = Races(config.rootpath, settings, self._tell)

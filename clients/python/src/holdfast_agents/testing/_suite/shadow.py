@@ -13,17 +13,22 @@ import shutil
 import sys
 import tempfile
 import threading
+from collections import Counter
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from .._race_callers import current_part
 from .._race_host import Message
 from .isolation import WRITING_FLAGS, absolute, is_device
 from .patching import rebind
-from .replay import Setting
+from .setting import Setting
+from .shared import SharedTables
+from .sites import Project
 
-_READERS: tuple[str, ...] = ("stat", "lstat", "access", "readlink", "listxattr", "getxattr")
+_READERS: tuple[str, ...] = ("stat", "lstat", "access", "listxattr", "getxattr")
 _CHANGERS: tuple[str, ...] = ("chmod", "chown", "utime", "setxattr", "truncate")
-_LONGEST_TEXT: int = 2000
+_MOST_STEPS: int = 6
+_LONGEST_TEXT: int = 64_000
 
 
 class _Entries(Iterator[Any]):
@@ -52,11 +57,11 @@ class Shadow:
         self._setting: Setting = setting
         self._root: str = os.path.join(setting.directory, "files")
         self._temporary: str = os.path.join(setting.directory, "tmp")
-        self._moved: set[str] = set()
-        self._before: dict[str, Message] = {}
-        self._creators: dict[str, str] = {}
-        self._scratch_sites: set[str] = set()
-        """The lines that create files which a call removes again. What a crash leaves of those is no harm."""
+        self._shared: SharedTables = setting.effects.shared
+        """It has the paths that are `moved`, the files `before` the run, and the lines that are their `creators`."""
+        self._lasting: SharedTables = SharedTables()
+        """Its `scratch` has the lines that create files which a call removes again. A crash may leave those."""
+        self._steps: dict[str, Counter[str]] = {}
         self._is_inside = threading.local()
         self._changing = threading.RLock()
 
@@ -69,6 +74,7 @@ class Shadow:
             **dict.fromkeys(("remove", "unlink", "rmdir"), shadow._remove),
             **dict.fromkeys(("rename", "replace", "link", "symlink"), shadow._rename),
             **dict.fromkeys(("listdir", "scandir"), shadow._list),
+            "readlink": shadow._read_link,
             "mkdir": shadow._make_folder,
             "open": shadow._open_descriptor,
         }
@@ -85,6 +91,7 @@ class Shadow:
         tempfile.tempdir = shadow._temporary
         sys.dont_write_bytecode = True
         setting.before_run.append(shadow._reset)
+        setting.before_call.append(lambda: shadow._steps.update({current_part.get(): Counter()}))
         setting.changed_files = shadow._changes
 
     def _guarded(self, handler: Callable[..., Any], original: Callable[..., Any]) -> Callable[..., Any]:
@@ -111,27 +118,28 @@ class Shadow:
             for folder in (self._root, self._temporary):
                 shutil.rmtree(folder, ignore_errors=True)
                 os.mkdir(folder)
-            self._moved.clear()
-            self._creators.clear()
             for path, state in sorted(self._setting.files_before().items()):
                 if (state is True and os.path.isdir(path)) or (state is None and not os.path.lexists(path)):
                     continue
                 parent: str = os.path.dirname(path)
                 if state is not None or os.path.isdir(self._actual(parent)):
                     os.makedirs(self._root + (path if state is True else parent), exist_ok=True)
-                self._moved.add(path)
+                self._shared.put("moved", path)
                 if isinstance(state, bytes):
                     pathlib.Path(self._root + path).write_bytes(state)
-            self._before = self._contents()
+            for path, description in self._contents().items():
+                self._shared.put("before", path, description)
 
     def _changes(self) -> list[Message]:
         """Return the files that have come, with a count of 1, and those that have gone, with -1."""
         with self._inside():
             after: dict[str, Message] = self._contents()
         changes: list[Message] = []
-        for path in after.keys() | self._before.keys():
-            if after.get(path) != self._before.get(path) and self._creators.get(path) not in self._scratch_sites:
-                versions: list[tuple[Message | None, int]] = [(after.get(path), 1), (self._before.get(path), -1)]
+        before: dict[str, Message] = self._shared["before"]
+        creators: dict[str, str | None] = self._shared["creators"]
+        for path in after.keys() | before.keys():
+            if after.get(path) != before.get(path) and creators.get(path) not in self._lasting["scratch"]:
+                versions: list[tuple[Message | None, int]] = [(after.get(path), 1), (before.get(path), -1)]
                 changes += [{"fields": fields, "count": count} for fields, count in versions if fields]
         return changes
 
@@ -146,7 +154,7 @@ class Shadow:
         return {
             "path": self._setting.effects.project.path(path) or path,
             "size": str(len(content)),
-            "content": content.decode(errors="replace") if is_text else hashlib.sha256(content).hexdigest(),
+            "content": content.decode(errors="replace") if is_text else f"binary:{hashlib.sha256(content).hexdigest()}",
         }
 
     def _logical(self, path: Any, folder: int | None = None) -> str | None:
@@ -158,9 +166,10 @@ class Shadow:
         return None if is_device(whole) or whole.startswith(self._setting.directory + os.sep) else whole
 
     def _is_moved(self, path: str) -> bool:
-        while path not in self._moved and path != (parent := os.path.dirname(path)):
+        moved: dict[str, bool] = self._shared["moved"]
+        while path not in moved and path != (parent := os.path.dirname(path)):
             path = parent
-        return path in self._moved
+        return path in moved
 
     def _actual(self, path: str) -> str:
         return self._root + path if self._is_moved(path) else path
@@ -177,16 +186,26 @@ class Shadow:
                     self._move(os.path.join(path, name))
             elif os.path.isfile(path):
                 shutil.copy2(path, self._root + path)
-                self._before[path] = self._describe(path)
-            self._moved.add(path)
+                self._shared.put("before", path, self._describe(path))
+            self._shared.put("moved", path)
         return self._root + path
 
     def _step(self, verb: str, path: str) -> None:
-        self._setting.effects.step("write", f"{verb} {self._setting.effects.project.path(path) or path}")
+        """A line that changes many files, as `rmtree` does, is held only before the first ones."""
+        project: Project = self._setting.effects.project
+        steps: Counter[str] = self._steps.setdefault(current_part.get(), Counter())
+        steps[site := str(project.present_site())] += 1
+        self._setting.effects.check_alive()
+        if steps[site] <= _MOST_STEPS:
+            self._setting.effects.step("write", f"{verb} {project.path(path) or path}")
 
     def _read(self, original: Callable[..., Any], path: Any, *rest: Any, **named: Any) -> Any:
-        whole: str | None = self._logical(path, named.get("dir_fd")) if self._moved else None
+        whole: str | None = self._logical(path, named.get("dir_fd")) if self._shared["moved"] else None
         return original(path if whole is None else self._actual(whole), *rest, **named)
+
+    def _read_link(self, original: Callable[..., Any], path: Any, **named: Any) -> Any:
+        target: Any = self._read(original, path, **named)
+        return target.removeprefix(self._root if isinstance(target, str) else os.fsencode(self._root))
 
     def _change(self, original: Callable[..., Any], path: Any, *rest: Any, **named: Any) -> Any:
         if (whole := self._logical(path, named.get("dir_fd"))) is None:
@@ -223,18 +242,22 @@ class Shadow:
             return
         self._step(f"{original.__name__} to", target or os.fsdecode(dst))
         with self._inside():
+            if is_link and os.path.isabs(src):
+                src = self._actual(os.fsdecode(src))
             original(self._move(source) if source else src, self._move(target) if target else dst, *rest, **named)
         if source is not None and original.__name__ != "link":
             self._note_removal(source)
 
     def _note_removal(self, path: str) -> None:
-        created: list[str] = [one for one in self._creators if one == path or one.startswith(path + os.sep)]
-        self._scratch_sites.update(map(self._creators.pop, created))
+        for created, site in self._shared["creators"].items():
+            if site is not None and (created == path or created.startswith(path + os.sep)):
+                self._lasting.put("scratch", site)
+                self._shared.put("creators", created, None)
 
     def _list(self, original: Callable[..., Any], path: Any = ".") -> Any:
         whole: str | None = self._logical(".", path) if isinstance(path, int) else self._logical(path or ".")
         with self._inside():
-            if whole is None or not any(whole == os.path.dirname(one) for one in self._moved):
+            if whole is None or not any(whole == os.path.dirname(one) for one in self._shared["moved"]):
                 return original(self._root + whole if whole and self._is_moved(whole) else path)
             entries: list[Any] = list(os.scandir(self._root + whole)) if os.path.isdir(self._root + whole) else []
             entries = [entry for entry in entries if self._is_moved(os.path.join(whole, entry.name))]
@@ -271,7 +294,7 @@ class Shadow:
         site: str = str(self._setting.effects.project.present_site())
         with self._inside():
             if not os.path.lexists(moved := self._move(path)):
-                self._creators[path] = site
+                self._shared.put("creators", path, site)
         return moved
 
     def _hold_writes(self, raw: Any, path: str) -> None:

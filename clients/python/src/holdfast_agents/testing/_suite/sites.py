@@ -15,7 +15,9 @@ from .._race_callers import CARRIERS, LIBRARIES
 from .._race_host import Message
 
 _TEST_FILE: re.Pattern[str] = re.compile(r"(^|/)(tests?/|tests?\.py$|test_[^/]*$|[^/]*_tests?\.py$|conftest\.py$)")
-_RUNNERS: frozenset[str] = frozenset({"holdfast_agents", "celery", "fastapi", "kombu", "mock", "rest_framework", "rq"})
+_RUNNERS: frozenset[str] = frozenset(
+    {"holdfast_agents", "celery", "dramatiq", "fastapi", "huey", "kombu", "mock", "rest_framework", "rq"}
+)
 # The frames beyond these belong to middleware, which only passes the request on.
 _DISPATCHERS: tuple[str, ...] = ("django.core.handlers.", "starlette.routing")
 _GENERIC_VIEWS: tuple[str, ...] = ("django.contrib.", "django.views.", "rest_framework.")

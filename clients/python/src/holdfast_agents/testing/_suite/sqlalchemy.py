@@ -14,7 +14,7 @@ from .._race_callers import current_part
 from .copies import address_of
 from .patching import give_each_caller_its_own, installed
 from .recorder import Recorder
-from .replay import Setting
+from .setting import Setting
 
 
 def attach(recorder: Recorder) -> None:
