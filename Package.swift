@@ -321,9 +321,9 @@ add(
         module(
             "HoldfastRaces",
             [
-                "HoldfastChaos", "HoldfastCluster", "HoldfastHistory", "HoldfastJSON", "HoldfastLocks",
-                "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastTerminal", nioCore,
-                nioPosix,
+                "HoldfastChaos", "HoldfastCluster", "HoldfastFencing", "HoldfastHistory", "HoldfastJSON",
+                "HoldfastLocks", "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime",
+                "HoldfastTerminal", "HoldfastValues", nioCore, nioPosix,
             ]),
         // Inside chaos it would make `make demo` compile agent files, and inside the races their users.
         module(

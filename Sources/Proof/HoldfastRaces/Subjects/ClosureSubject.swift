@@ -1,3 +1,6 @@
+import HoldfastFencing
+import HoldfastValues
+
 extension RaceServers {
     /// Searches for an interleaving of two callers' commands that ends in a state that no serial order has.
     ///
@@ -52,12 +55,21 @@ private struct ClosureSubject: RaceSubject {
     func perform(_ part: RacePart) async -> PartResult {
         await running.run(part) {
             do { return PartResult(value: try await body(part)) } catch {
-                return PartResult(error: "\(error)", errorType: Self.type(of: error), isRefusal: isRefusal(error))
+                let refuses: Bool = isRefusal(error) || Self.isLostLease(error)
+                return PartResult(error: "\(error)", errorType: Self.type(of: error), isRefusal: refuses)
             }
         }
     }
 
     func crash(_ caller: Racer) { running.cancel(caller) }
+
+    /// A fence refuses with these errors.
+    private static func isLostLease(_ error: any Error) -> Bool {
+        switch error {
+        case LockError.lost, ResourceError.stale: true
+        default: false
+        }
+    }
 
     /// Each case of an enum counts as a type.
     private static func type(of error: any Error) -> String {

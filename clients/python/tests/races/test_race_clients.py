@@ -116,7 +116,8 @@ def test_sqlalchemy(bank):
 
     needs_a_row_lock(bank, deposit)
     serializable = engine.execution_options(isolation_level="SERIALIZABLE")
-    assert "could not serialize" in str(bank.passes(lambda cents: deposit(READ, cents, serializable))["notes"])
+    assert "could not serialize" in str(bank.fails(lambda cents: deposit(READ, cents, serializable)))
+    bank.passes(lambda cents: deposit(READ, cents, serializable), refusals=[sqlalchemy.exc.OperationalError])
     engine.dispose()
 
 

@@ -11,6 +11,7 @@ import pytest
 import redis
 from race_support import READ, WRITE, told
 from redis.backoff import NoBackoff
+from redis.exceptions import LockError
 from redis.retry import Retry
 
 from holdfast_agents.testing import RaceFound, RaceUndecided, RaceWarning
@@ -46,7 +47,7 @@ def test_data_past_the_proxy_gives_no_verdict(bank, tmp_path, name, timeout, rea
             file.write_text(str(int(file.read_text()) + cents))
 
     with pytest.raises(RaceUndecided, match=reason):
-        bank.search(deposit, setup=lambda: file.write_text("100"), observe=file.read_text)
+        bank.search(deposit, setup=lambda: file.write_text("100"), observe=file.read_text, refusals=[LockError])
 
 
 def test_callers_that_are_turned_away_give_no_verdict(bank):
@@ -81,7 +82,7 @@ def test_a_caller_that_has_written_is_not_absent(bank, store):
                 connection.execute(WRITE, [connection.execute(READ).fetchone()[0] + 1])
         bank.redis.incr("deposits")
 
-    assert "101" in bank.fails(deposit, refusals=[redis.exceptions.LockError])["found"]
+    assert "101" in bank.fails(deposit, refusals=[LockError])["found"]
 
 
 def take(bank, on_nothing):

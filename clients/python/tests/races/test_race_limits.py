@@ -7,6 +7,7 @@ import psycopg
 import pytest
 import redis
 from redis.backoff import NoBackoff
+from redis.exceptions import LockError
 from redis.retry import Retry
 
 from holdfast_agents.testing import RaceUndecided
@@ -68,6 +69,6 @@ def test_data_with_a_time_to_live_does_not_expire(bank):
             bank.redis.get("cached")
             bank.redis.pipeline().incrby("hits", cents).expire("hits", 600).delete("cached").execute()
 
-    report = bank.passes(count, setup=reset, observe=lambda: bank.redis.get("hits"))
+    report = bank.passes(count, setup=reset, observe=lambda: bank.redis.get("hits"), refusals=[LockError])
     assert "Leases expired in 6 runs: ann." in report["notes"]
     assert bank.redis.get("of another test")

@@ -6,6 +6,7 @@ import time
 import pytest
 from psycopg_pool import ConnectionPool
 from race_support import READ, TRIES, WRITE, told
+from redis.exceptions import LockError
 
 
 @pytest.fixture
@@ -73,7 +74,7 @@ def test_a_fence_passes_when_leases_expire(bank, pool):
                     raise TimeoutError("a later holder has been here")
                 add(connection, cents)
 
-    report = bank.passes(deposit)
+    report = bank.passes(deposit, refusals=[TimeoutError, LockError])
     assert report["expiryRuns"] == 12 and not report["findings"]
 
 

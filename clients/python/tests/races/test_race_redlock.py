@@ -80,7 +80,7 @@ def with_holdfast(_):
         with hf.lock("ann") as lease:
             work(lease.token)
 
-    yield locked, [hf.LeaseLost]
+    yield locked, []
 
 
 LIBRARIES = {
@@ -157,8 +157,8 @@ def nodes(bank):
 
 def test_a_story_has_one_line_for_five_nodes_and_names_its_fault(bank, nodes):
     deposit = with_quorum(bank.redis, nodes, lambda grants, _: grants >= 3)
-    assert bank.fails(deposit)["story"][0]["answer"] == "OK on nodes 1, 2, 3, 4, 5"
-    finding = bank.fails(deposit, accept_expiry=True)
+    assert bank.fails(deposit, refusals=[Refused])["story"][0]["answer"] == "OK on nodes 1, 2, 3, 4, 5"
+    finding = bank.fails(deposit, accept_expiry=True, refusals=[Refused])
     assert finding["fault"] == "restart" and "(node 1 restarts empty)" in told(finding)
     assert "OK on nodes 1, 4, 5; nil on nodes 2, 3" in told(finding, "answer")
     assert bank.fails(deposit, only=finding["interleaving"])["found"] == finding["found"]
@@ -167,15 +167,15 @@ def test_a_story_has_one_line_for_five_nodes_and_names_its_fault(bank, nodes):
 def test_a_risk_of_every_redlock_names_the_option_that_accepts_it(bank, nodes):
     deposit = with_quorum(bank.redis, nodes, lambda grants, _: grants >= 3)
     with pytest.raises(RaceFound, match=r'To live with this risk, pass faults=\["early-expiry"\]'):
-        bank.search(deposit, faults=["restart", "early-expiry"], accept_expiry=True)
+        bank.search(deposit, faults=["restart", "early-expiry"], accept_expiry=True, refusals=[Refused])
     bank.passes(deposit, faults=["early-expiry"], accept_expiry=True, refusals=[Refused])
 
 
 def test_a_wrong_quorum_is_found(bank, nodes):
     too_small = with_quorum(bank.redis, nodes, lambda grants, _: grants >= 2)
-    assert bank.fails(too_small, faults=[])["kind"] == "race"
+    assert bank.fails(too_small, faults=[], refusals=[Refused])["kind"] == "race"
     trusting = with_quorum(bank.redis, nodes, lambda grants, errors: grants + errors >= 3)
-    assert bank.fails(trusting, faults=["minority"])["fault"] == "minority"
+    assert bank.fails(trusting, faults=["minority"], refusals=[Refused])["fault"] == "minority"
     right = with_quorum(bank.redis, nodes, lambda grants, _: grants >= 3)
     assert bank.passes(right, faults=["minority"], refusals=[Refused])["faultRuns"]["minority"] >= 8
 
@@ -212,7 +212,7 @@ def test_nodes_past_the_proxy_give_no_verdict(bank, place):
         nodes = [redis.Redis("127.0.0.1", node["port"], password=state["password"]) for node in state["members"][:3]]
         nodes[place] = bank.redis
         with pytest.raises(RaceUndecided, match=r"nodes that the search cannot see.*lock_nodes\(5\)"):
-            bank.search(with_quorum(bank.redis, nodes, lambda grants, _: grants >= 2))
+            bank.search(with_quorum(bank.redis, nodes, lambda grants, _: grants >= 2), refusals=[Refused])
 
 
 @pytest.mark.parametrize("count", [1, 5])
@@ -242,4 +242,4 @@ def test_a_thread_that_renews_takes_no_step(bank, nodes, count):
         return is_held
 
     assert bank.passes(deposit, faults=[], refusals=[False])["commands"] == {"a": 4, "b": 4}
-    assert bank.fails(deposit)["interleaving"] == "a3b1-expiry"
+    assert bank.fails(deposit, refusals=[False])["interleaving"] == "a3b1-expiry"

@@ -8,6 +8,7 @@ import numbers
 from collections.abc import Iterable
 from types import TracebackType
 
+from ..errors import LeaseLost
 from ._race_host import Message
 
 # Libraries derive their own refusals from these, so only the types themselves count.
@@ -22,7 +23,7 @@ class Results:
     """`refusals` are the classes of errors, and the answers, that the test expects."""
 
     def __init__(self, refusals: Iterable[object]) -> None:
-        self._errors: list[type[BaseException]] = []
+        self._errors: list[type[BaseException]] = [LeaseLost]  # A fence refuses with it.
         self._answers: set[str] = set()
         for refusal in refusals:
             if isinstance(refusal, type) and issubclass(refusal, BaseException):
