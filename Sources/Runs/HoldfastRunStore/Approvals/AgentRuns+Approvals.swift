@@ -80,23 +80,11 @@ private struct RecordedApproval: Codable {
 
 extension RunStore {
     fileprivate func approvals(of run: String?, limit: Int) async throws(RunError) -> [RunApproval] {
-        var approvals: [RunApproval] = []
-        var pages: OverlappingPages = OverlappingPages()
-        while let range = pages.range {
-            let reply = try await send(
-                RedisCommand(
-                    "ZRANGE", RedisArgument("\(keys.prefix):hf:approvals"), RedisArgument(range.lowerBound),
-                    RedisArgument(range.upperBound)))
-            let ids: [String] = pages.unseen(in: (reply.array ?? []).compactMap(\.text), id: \.self)
-            var tree: Set<String>?
-            if let run { tree = try await members(ofTree: run, among: Set(ids.compactMap(AgentRuns.run(ofCall:)))) }
-            for id in ids {
-                guard approvals.count < limit else { return approvals }
-                guard let owner = AgentRuns.run(ofCall: id), tree?.contains(owner) != false else { continue }
-                approvals += try await questions([id])
+        let places: [IndexPlace] =
+            if let run { try await questionPlaces(of: run) } else {
+                try await questionPlaces(from: 0, limit: max(0, limit)).0
             }
-        }
-        return approvals
+        return try await questions(places.prefix(max(0, limit)).map(\.id))
     }
 
     /// Stores an answer that has passed the question's rules.

@@ -109,7 +109,7 @@ extension RunStore {
     private var approvalsKey: RedisArgument { RedisArgument("\(keys.prefix):hf:approvals") }
 
     /// - Returns: all questions of this millisecond and the next ones after it, and the number of all questions.
-    fileprivate func questionPlaces(from time: Int64, limit: Int) async throws(RunError) -> ([IndexPlace], Int) {
+    func questionPlaces(from time: Int64, limit: Int) async throws(RunError) -> ([IndexPlace], Int) {
         let replies: [RedisReply] = try await read(all: [
             RedisCommand("ZRANGEBYSCORE", approvalsKey, RedisArgument(time), RedisArgument(time), "WITHSCORES"),
             RedisCommand(
@@ -119,15 +119,44 @@ extension RunStore {
         return (replies.prefix(2).flatMap(IndexPlace.all), Int(replies[2].integer ?? 0))
     }
 
+    /// The open questions of a run and of the runs below it, the oldest first. It searches from the smaller side.
+    func questionPlaces(of run: String) async throws(RunError) -> [IndexPlace] {
+        let counts: [Int64] = try await read(all: [
+            RedisCommand("ZCARD", approvalsKey), RedisCommand("SCARD", RedisArgument(key(.children, run))),
+        ]).map { $0.integer ?? 0 }
+        if counts[0] == 0 { return [] }
+        if counts[0] <= counts[1] {
+            let all: [IndexPlace] = try await questionPlaces(from: 0, limit: .max).0
+            let tree = try await members(ofTree: run, among: Set(all.compactMap { AgentRuns.run(ofCall: $0.id) }))
+            return all.filter { AgentRuns.run(ofCall: $0.id).map(tree.contains) == true }
+        }
+        let runs: [String] = counts[1] == 0 ? [run] : try await tree(of: run).sorted()
+        // With this count, one call scans a whole record.
+        let scans: [RedisReply] = try await read(
+            all: runs.map {
+                RedisCommand("HSCAN", RedisArgument(recordKey($0)), 0, "MATCH", "ask:*", "COUNT", 100_000_000)
+            })
+        let ids: [String] = zip(runs, scans).flatMap { run, scan in
+            let fields: [String] = (scan.array?.last?.array ?? []).map { $0.text ?? "" }
+            return zip(fields, fields.dropFirst()).filter { $1 == "open" }.map {
+                "\(run):\($0.0.dropFirst("ask:".count))"
+            }
+        }
+        if ids.isEmpty { return [] }
+        let scores = try await send(RedisCommand("ZMSCORE", arguments: [approvalsKey] + ids.map { RedisArgument($0) }))
+        return zip(ids, scores.array ?? []).compactMap { id, score in
+            score.text.flatMap(Double.init).map { IndexPlace(score: Int64($0), id: id) }
+        }.sorted()
+    }
+
     fileprivate func questionPlaces(
         matching filter: RunFilter, of run: String?, tool: String?
     ) async throws(RunError) -> ([IndexPlace], Int) {
-        var places: [IndexPlace] = try await questionPlaces(from: 0, limit: AgentRuns.mostFilteredApprovals).0
+        var places: [IndexPlace] =
+            if let run { try await questionPlaces(of: run) } else {
+                try await questionPlaces(from: 0, limit: AgentRuns.mostFilteredApprovals).0
+            }
         func owner(_ place: IndexPlace) -> String { AgentRuns.parts(place.id)?.run ?? "" }
-        if let run {
-            let tree: Set<String> = try await tree(of: run)
-            places.removeAll { !tree.contains(owner($0)) }
-        }
         let runs: Set<String> = Set(
             try await listed(Array(Set(places.map(owner)))).filter(filter.matches).map(\.info.id))
         places.removeAll { !runs.contains(owner($0)) }
