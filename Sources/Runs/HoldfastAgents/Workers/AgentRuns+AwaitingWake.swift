@@ -8,6 +8,9 @@ extension AgentRuns {
     /// The queues of callbacks that a waiting caller of this process serves.
     private final class ServedCallbacks: Sendable { let queues: Mutex<Set<String>> = Mutex([]) }
 
+    /// A message may be lost, so a caller looks at its run this often in any case.
+    private static let lookInterval: Duration = .seconds(5)
+
     /// One waiting caller at a time serves the jobs that wake runs, because there may be no other worker for them.
     /// - Returns: false if the run needs a person.
     func awaitWake(of run: String, unless isStopping: @escaping @Sendable () -> Bool) async throws -> Bool {
@@ -35,26 +38,42 @@ extension AgentRuns {
     private func poll(
         _ run: String, in store: RunStore, _ isStopping: () -> Bool, until condition: () -> Bool
     ) async throws -> Bool {
-        var (polls, pause): (Int, Duration) = (0, .milliseconds(2))
-        var lastSweep: Int = 0
-        while !isStopping(), let record = try? await store.record(of: run), record.status == .waiting {
-            if condition() { return true }
-            polls += 1
-            if polls % 10 == 0 {
-                if (try? await waitsForPerson(run)) == true { break }
-                // A child that this caller has executed has no worker that would end it after a cancellation.
-                // The more children there are, the more polls share the cost of looking at all of them.
-                if let count = try? await store.childCount(of: run), count > 0, polls - lastSweep >= count {
-                    lastSweep = polls
-                    let tree: Set<String> = (try? await store.tree(of: run)) ?? []
-                    for child in tree where child != run { await endIfUnattended(child) }
+        let news: RunNews = RunNews()
+        return try await withThrowingTaskGroup(of: Void.self) { group in
+            defer { group.cancelAll() }
+            group.addTask { await news.listen(to: run, in: store) }
+            let runtime: any Runtime = client.runtime
+            var pause: Duration = .milliseconds(2)
+            var nextLook: Instant = runtime.now
+            var looks: Int = 0
+            var lastSweep: Int = 0
+            var children: Int = (try? await store.childCount(of: run)) ?? 1
+            while !isStopping() {
+                // Nobody tells a run what happens to its children.
+                if news.take() || children > 0 || runtime.now >= nextLook {
+                    guard (try? await store.record(of: run))?.status == .waiting else { break }
+                    nextLook = runtime.now.advanced(by: Self.lookInterval)
+                    looks += 1
                 }
+                if condition() { return true }
+                if children > 0, looks % 10 == 0 {
+                    if (try? await waitsForPerson(run)) == true { break }
+                    // A child that this caller has executed has no worker that would end it after a cancellation.
+                    // The more children there are, the more looks share the cost of checking all of them.
+                    children = (try? await store.childCount(of: run)) ?? children
+                    if looks - lastSweep >= children {
+                        lastSweep = looks
+                        let tree: Set<String> = (try? await store.tree(of: run)) ?? []
+                        for child in tree where child != run { await endIfUnattended(child) }
+                    }
+                }
+                await news.wakeUp.wait(until: runtime.now.advanced(by: pause), runtime)
+                try Task.checkCancellation()
+                // Most children are short, so the first looks are close together.
+                pause = min(pause + pause / 16, .milliseconds(200))
             }
-            try await client.runtime.sleep(for: pause)
-            // Most jobs are short, so the first polls are close together.
-            pause = min(pause + pause / 16, .milliseconds(200))
+            return false
         }
-        return false
     }
 
     private func callbackWorker() throws -> Worker {

@@ -132,6 +132,8 @@ package enum RunLua {
                 if offerJob(queue, job, due) then takeTurn(queue, job, known.agent) end
                 if keeper then recall(queue, job, keeper) end
               end
+              -- A caller may be waiting to execute the run.
+              if known.status == 'waiting' then tell(id) end
               move(id, 'queued', known.status or '', 'activations', number, 'job', job, 'queue', queue,
                 'taker', taker or '')
               return queue, job

@@ -1,9 +1,9 @@
-import HoldfastRedis
+package import HoldfastRedis
 
 extension RunStore {
     /// Lends the subscriber that all readers of this partition share. It disconnects a second after the last one has
     /// left, so that readers which follow each other need no new connection.
-    func withSubscriber(_ body: (RedisSubscriber) async throws -> Void) async rethrows {
+    package func withSubscriber(_ body: (RedisSubscriber) async throws -> Void) async rethrows {
         let subscriber: RedisSubscriber = client.storage.shared(client.shardSubscriber)
         defer { _ = client.strand.schedule(after: .seconds(1)) { withExtendedLifetime(subscriber) {} } }
         try await body(subscriber)
