@@ -7,7 +7,7 @@ import uuid
 
 import pytest
 import redis
-from support import PATIENCE, holdfast, worker
+from support import PATIENCE, continued, holdfast, until_asked, worker
 
 import holdfast_agents as hf
 
@@ -36,12 +36,30 @@ async def child(run, number: int) -> int:
     return number
 
 
+@hf.workflow
+async def conversation(run, turns: int) -> int:
+    said = ["hello" * 500]
+    for _ in range(turns):
+        said.append(await run.step(answer, said, effect="pure"))
+    await run.sleep(0.01)  # The run is replayed after it.
+    return len(said)
+
+
+def answer(said: list[str]) -> str:
+    return f"{len(said)} " * 100
+
+
+@hf.workflow
+async def asking(run) -> None:
+    await run.ask("go")
+
+
 @pytest.fixture(scope="module")
 def own():
     with hf.LocalCluster(nodes=1) as local, hf.Client(directory=local.directory) as client:
         status = json.loads(holdfast("cluster", "status", "--dir", local.directory, "--json"))
         store = redis.Redis.from_url(status["stores"][0])
-        with store, worker(account, parent, child, client=client, keep_in_memory=3600):
+        with store, worker(account, parent, child, asking, client=client, keep_in_memory=3600):
             yield client, store
 
 
@@ -80,6 +98,10 @@ def schedules(client, store, count):
     assert all(client.unschedule(name) for name in names)
 
 
+def history(client, store, count):
+    assert conversation.run(count, client=client) == count + 1
+
+
 def cost(work, client, store, count):
     passes.clear()
     before = store.info("stats")
@@ -92,8 +114,53 @@ def cost(work, client, store, count):
     return {"commands": commands, "bytes": read + written, "passes": len(passes)}
 
 
-@pytest.mark.parametrize(("work", "count"), [(events, 8), (children, 8), (schedules, 20)])
+@pytest.mark.parametrize(("work", "count"), [(events, 8), (children, 8), (schedules, 20), (history, 10)])
 def test_ten_times_the_work_costs_at_most_twelve_times_as_much(own, work, count):
     work(*own, 1)  # The store gets the scripts.
     small, large = cost(work, *own, count), cost(work, *own, 10 * count)
     assert all(large[name] <= 12 * small[name] for name in small), (small, large)
+
+
+def test_the_status_of_a_run_costs_the_same_beside_many_questions(own):
+    client, store = own
+
+    def ask(count):
+        for handle in [asking.start(client=client) for _ in range(count)]:
+            assert client.wait(handle, timeout=PATIENCE).questions
+        return handle
+
+    def questions(client, _, count):
+        assert all(len(client.questions(first)) == 1 for _ in range(count))
+
+    first = ask(10)
+    few = cost(questions, *own, 50)
+    ask(200)
+    assert cost(questions, *own, 50)["bytes"] < 2 * few["bytes"]
+
+
+def test_a_digest_of_large_arguments_still_shows_a_change(name):
+    def code(text):
+        def run(run):
+            run.step(answer, [text * 5000], effect="pure")
+            run.ask("go")
+
+        return run
+
+    until_asked(name, code("a"))
+    assert "aaaa" not in json.dumps(hf.default_client().journal(name))
+    with pytest.raises(hf.RunFailed, match="answer"):
+        continued(name, code("b"))
+
+
+def test_an_undo_gets_large_arguments_whole(name):
+    undone = []
+
+    @hf.workflow(refusals=ValueError)
+    def regret(run):
+        run.step(answer, ["a" * 5000], effect="idempotent", undo=lambda said: undone.append(said))
+        run.sleep(0.01)
+        raise ValueError("no")
+
+    with pytest.raises(ValueError, match="no"):
+        regret.run(id=name)
+    assert undone == [["a" * 5000]]

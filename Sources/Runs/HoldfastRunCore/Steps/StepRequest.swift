@@ -29,6 +29,7 @@ struct StepRequest: Sendable {
 
     /// Takes the recorded step that this request means.
     func take(from steps: inout RecordedSteps) -> RecordedSteps.Step? {
-        order.keepsFirstArguments && order.key == nil ? steps.take(wait: call) : steps.take(call, or: earlierCall)
+        order.keepsFirstArguments && order.key == nil
+            ? steps.take(wait: call) : steps.take(whole: call, or: earlierCall)
     }
 }

@@ -274,7 +274,7 @@ package struct StepSequencer: Sendable {
         let identity = request.identity
         if let result = keyed[identity] { return reply([(request.id, result)], isRecorded: false) }
         if open.followers[identity] != nil { return open.followers[identity, default: []].append(request) }
-        if let step = optional.take(request.call), let result = StepResult(step.call) {
+        if let step = optional.take(whole: request.call), let result = StepResult(step.call) {
             requests.steps.append((step.place, request.order))
             if identity.isKey { keyed[identity] = result }
             return reply([(request.id, result)], isRecorded: false)
@@ -282,7 +282,7 @@ package struct StepSequencer: Sendable {
         if identity.isKey { open.followers[identity] = [] }
         var step = request.take(from: &recorded)
         for earlier in recorded.count > 0 ? copies.earlierForms(of: request.call) : [] where step == nil {
-            step = recorded.take(copyOf: earlier)
+            step = recorded.take(copyOf: earlier) ?? earlier.abridged.flatMap { recorded.take(copyOf: $0) }
         }
         if let step { put(request, at: step.place) } else { open.held.append(request) }
     }
@@ -291,7 +291,7 @@ package struct StepSequencer: Sendable {
         // Steps join the last position until the code has seen all of it. Resuming a run relies on that.
         let seen = history.seenEntries
         let joins = !table.steps.isEmpty && (table.open > 0 || seen < history.sentEntries)
-        var calls = new.map(\.call)
+        var calls = new.map { $0.order.needsWholeArguments ? $0.call : $0.call.abridged ?? $0.call }
         for index in calls.indices where setAside.count > 0 {
             calls[index].repeatedPlace = new[index].take(from: &setAside)?.place
         }
