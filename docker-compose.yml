@@ -204,7 +204,7 @@ services:
     restart: unless-stopped
     # Running jobs may finish.
     stop_grace_period: 60s
-    volumes: ["secrets:/secrets:ro"]
+    volumes: ["secrets:/secrets:ro", "liveness:/dev/shm"]
     environment: *servers
     depends_on:
       locks: { condition: service_completed_successfully }
@@ -224,7 +224,7 @@ services:
     init: true
     restart: unless-stopped
     ports: ["127.0.0.1:7700:7700"]
-    volumes: ["tokens:/home/holdfast/tokens", "secrets:/secrets:ro"]
+    volumes: ["tokens:/home/holdfast/tokens", "secrets:/secrets:ro", "liveness:/dev/shm"]
     environment: *servers
     depends_on:
       locks: { condition: service_completed_successfully }
@@ -239,7 +239,7 @@ services:
     # Running steps may finish.
     stop_grace_period: 60s
     ports: ["127.0.0.1:8000:8000"]
-    volumes: ["bank:/home/holdfast/bank", "secrets:/secrets:ro"]
+    volumes: ["bank:/home/holdfast/bank", "secrets:/secrets:ro", "liveness:/dev/shm"]
     environment:
       <<: *servers
       CHAT_MODEL: "${CHAT_MODEL:-}"
@@ -249,6 +249,8 @@ services:
       store-1: { condition: service_healthy }
 
 volumes:
+  # Here a worker sees that another one has died, and takes its work over at once.
+  liveness: { driver_opts: { type: tmpfs, device: tmpfs, o: "mode=1777" } }
   bank:
   secrets:
   tokens:

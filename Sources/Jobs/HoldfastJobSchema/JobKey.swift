@@ -64,6 +64,8 @@ package enum JobKey: String, Sendable, CaseIterable {
     /// The executions that a worker has claimed, and those that it has renewed, as `job:execution`.
     case claims = ":claims:*"
     case workerExecutions = ":worker:*:executions"
+    /// The jobs of dead workers, by the time at which their leases would have ended; see `JobScripts.forfeit`.
+    case forfeited = ":hf:forfeited"
     /// The last executions of a worker whose records are deleted.
     case completed = ":completed:*"
     /// The channel on which a worker receives RQ's commands.

@@ -43,6 +43,8 @@ package enum WorkerField: String, CaseIterable {
     case until = "hf_until"
     /// The `StoredFormat` that the worker writes.
     case format = "hf_format"
+    /// The identity of its `LivenessLock`, or empty.
+    case liveness = "hf_liveness"
 
     package var argument: RedisArgument { RedisArgument(rawValue) }
 }

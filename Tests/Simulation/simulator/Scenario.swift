@@ -35,7 +35,7 @@ enum Scenario: String, CaseIterable, Codable {
         case .jobs:
             [
                 "job recovered", "stale completion refused", "job retried", "job lease lost", "job given back",
-                "dependency lost",
+                "dependency lost", "taken over at once",
             ]
                 + JobTrial.scripts.map { "restart after \($0.name)" }
         case .calls: ["job recovered", "job lease lost", "unknown outcome", "look-up", "late request", "resumed"]

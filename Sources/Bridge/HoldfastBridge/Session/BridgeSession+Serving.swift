@@ -72,6 +72,8 @@ extension BridgeSession {
         // Somebody may be reading the stream of a run whose process has died.
         configuration.maintenanceInterval = .milliseconds(500)
         configuration.logsEvents = !fields.flag("reports")
+        // The client executes the steps, so it must lock the file that the event `serving` names.
+        configuration.provesDeath = fields.flag("locks_liveness")
         let queue = try fields.flag("only_unfit") ? runs.queueForUnfitRuns() : runs.queue
         let worker: Worker = try Worker(
             queues: [queue], client: runs.client, handlers: try handlers(for: request, runs, in: queue),
@@ -174,7 +176,9 @@ extension BridgeSession {
     private func report(_ event: WorkerEvent, to request: OpenRequest) {
         let trouble: String
         switch event {
-        case .started(let name): return report("serving", ["worker": .string(name)], to: request)
+        case .started(let name):
+            let file: JSONValue = .text(request.worker?.worker.livenessPath)
+            return report("serving", ["worker": .string(name), "liveness": file], to: request)
         case .troubled(let error), .outcomeDropped(_, let error): trouble = "\(error)"
         case .failed(let job, let reason, _): trouble = "the job \(job.jobID) has failed: \(reason)"
         case .leaseLost(let job): trouble = "this worker has lost the lease of the job \(job.jobID)"

@@ -16,7 +16,7 @@ final class ClientWorker: Sendable {
     /// So many threads may outlast their steps, unless the worker has more slots.
     private static let mostAbandoned: Int = 32
 
-    private let worker: Worker
+    let worker: Worker
     private let slots: Int
     private let hasHangingThreads: Atomic<Bool> = Atomic(false)
     private let runtime: any Runtime

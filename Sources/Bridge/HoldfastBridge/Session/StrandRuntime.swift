@@ -3,7 +3,7 @@ package import HoldfastRuntime
 
 /// The live runtime for tasks on a strand. Most of their time limits are cancelled within a moment, and the strand's
 /// own timers need no other thread for that.
-package struct StrandRuntime: Runtime {
+package struct StrandRuntime: LivenessRuntime {
     /// The strand's clock stands still while the machine is suspended, so it serves only the start of a sleep.
     private static let longestOnStrand: Duration = .milliseconds(50)
 
@@ -15,6 +15,8 @@ package struct StrandRuntime: Runtime {
     package var now: Instant { live.now }
 
     package var wallTime: WallTime { live.wallTime }
+
+    package var liveness: any LivenessLocks { live.liveness }
 
     package func randomBits() -> UInt64 { live.randomBits() }
 

@@ -83,6 +83,40 @@ extension JobScripts {
             return 1
             """)
 
+    enum Forfeit: String, ScriptParameter { case worker, liveness }
+
+    static let forfeit = RedisScript(
+        name: "forfeit", names: Lua.names(with: Forfeit.self),
+        contract: """
+            Ends the leases of a worker that is known to be dead, and frees its name. `repair` then returns its jobs.
+
+            - ARGV: prefix; worker; the identity of an abandoned `LivenessLock`.
+            - Returns: 1, or 0 if the worker's record names another lock; then nothing is written.
+
+            A request of the dead worker may still be on its way. So `rq:hf:forfeited` keeps the former end of each
+            lease, for those who must not overtake such a request.
+
+            Atomic, so it never ends the leases of a later worker of the same name.
+            """,
+        [Lua.prelude] + """
+            local key = $key.worker($arg.worker)
+            if field(key, $workerField.liveness) ~= $arg.liveness then return 0 end
+            call('HSET', key, $workerField.until, 0)
+            call('ZREMRANGEBYSCORE', $key.forfeited, '-inf', NOW)
+            for _, member in ipairs(call('SUNION', $key.claims($arg.worker), key .. $tail.workerExecutions)) do
+              local job = string.match(member, '^(.+):%w+$')
+              local queue = job and string.match(field($key.job(job), $field.execution), '^(.+):%w+$')
+              local ends = queue and tonumber(call('ZSCORE', $key.lease(queue), member))
+              if ends and ends > NOW then
+                call('ZADD', $key.forfeited, 'GT', ends, job)
+                call('ZADD', $key.lease(queue), SEC - 1, member)
+              end
+            end
+            local last = call('ZRANGE', $key.forfeited, -1, -1, 'WITHSCORES')[2]
+            if last then call('EXPIREAT', $key.forfeited, int(math.ceil(last))) end
+            return 1
+            """)
+
     enum Forget: String, ScriptParameter { case worker, evenIfAlive, most }
 
     static let forget = RedisScript(

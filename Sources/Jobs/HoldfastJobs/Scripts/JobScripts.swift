@@ -10,7 +10,7 @@ public enum JobScripts {
     public static let all: [RedisScript] =
         [
             enqueue, take, complete, renew, repair, promote, returnLostTakes, register, heartbeat, deregister, ring,
-            migrate,
+            migrate, forfeit,
         ] + operating + producing + cron
 
     /// Every script of this module, for reviewers and for the linter.

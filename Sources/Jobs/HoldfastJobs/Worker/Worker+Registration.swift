@@ -33,7 +33,7 @@ extension Worker {
             (.queues, queues.map(\.text).joined(separator: ",")), (.pid, String(client.runtime.processID)),
             (.hostname, host), (.address, host), (.version, "holdfast"), (.language, "Swift 6"),
             (.state, "idle"), (.successes, "0"), (.failures, "0"), (.workingTime, "0"),
-            (.format, String(StoredFormat.current)),
+            (.format, String(StoredFormat.current)), (.liveness, state.withLock { $0.livenessLock?.identity } ?? ""),
         ]
         var arguments = JobScripts.Register.arguments {
             switch $0 {

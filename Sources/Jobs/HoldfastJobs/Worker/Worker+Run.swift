@@ -21,6 +21,10 @@ extension Worker {
         }
         precondition(isFirst, "a worker runs once; make a new one")
         try await checkLockNodes()
+        holdLivenessLock()
+        defer { state.withLock { $0.livenessLock.take() }?.release() }
+        // A dead worker may have had this one's name.
+        _ = await endLeasesOfDeadWorkers()
         try await register()
         ChaosProbe.current?.serve(lease: configuration.lease)
         emit(.started(name: name))
@@ -68,6 +72,7 @@ extension Worker {
                 services.addTask { await partition.metaWriter.run() }
             }
             services.addTask { await self.obeyCommands() }
+            services.addTask { await self.takeOverFromDeadWorkers() }
             services.addTask { await self.waitForJobs() }
             services.addTask { await self.watchDeadlines() }
             // Otherwise a burst finds its queues empty before the jobs that are due have entered them.

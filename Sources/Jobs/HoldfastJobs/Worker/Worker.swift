@@ -42,6 +42,9 @@ public final class Worker: Sendable {
         /// Whether another worker has registered under this one's name.
         var isReplaced = false
         var partitions: [WorkerPartition.State]
+        var livenessLock: LivenessLock?
+        /// The identities of the abandoned locks that this worker has reported to the store.
+        var deadWorkers: Set<String> = []
     }
 
     /// - Parameter observe: Receives every event, in the worker's tasks. It must return quickly.

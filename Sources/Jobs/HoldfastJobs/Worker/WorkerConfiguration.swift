@@ -5,8 +5,8 @@ public struct WorkerConfiguration: Sendable, Hashable {
     /// How many jobs run at the same time.
     public var concurrency = 4
     /// How long an execution stays registered without a renewal. The worker renews it three times as often. If a worker
-    /// crashes, its jobs run again this long after its last renewal, plus at most ``maintenanceInterval``. At least 500
-    /// ms.
+    /// crashes, its jobs run again this long after its last renewal, plus at most ``maintenanceInterval``. A worker on
+    /// the same machine takes them over at once. At least 500 ms.
     public var lease: Duration = .seconds(15)
     /// How often this worker looks for expired executions and for scheduled jobs that are due.
     public var maintenanceInterval: Duration = .seconds(1)
@@ -28,6 +28,8 @@ public struct WorkerConfiguration: Sendable, Hashable {
     public var maximumIdle: Duration?
     /// False if the observer tells people of the events. Then the log does not repeat them.
     package var logsEvents = true
+    /// False if another process executes the jobs and may outlive this one, without holding its ``LivenessLock``.
+    package var provesDeath = true
 
     /// How many seconds the scores in `rq:wip` lie after the end of the lease. RQ's own maintenance (also `rq info`)
     /// fails a started job whose score has passed, unless the job has retries left. Our repair runs the job again, so

@@ -37,7 +37,10 @@ extension CallExecutor {
             attempt: lost?.attempt ?? state.calls[index].attempts.count)
         (context.values, context.thread, context.resultType) = (host.context, state.request?.thread, AttemptType())
         let arguments: JSONValue = state.calls.arguments(of: index, order)
-        return { [context, runtime, mask] in
+        return { [context, runtime, mask, store, run] in
+            do throws(RunError) { try await store.outlastDeadWorker(of: run) } catch {
+                return LookUpEnd(index: index, answer: .uncertain("\(error)"), began: runtime.wallTime, type: nil)
+            }
             let began: WallTime = runtime.wallTime
             let answer: LookUp.Answer = await lookUp.answer(arguments, context, runtime)
             let type: JSONValue? = context.resultType?.value.map(mask.masked)

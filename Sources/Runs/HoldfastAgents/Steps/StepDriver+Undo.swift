@@ -79,6 +79,7 @@ extension StepDriver {
     }
 
     private mutating func makeUndo(of place: CallPlace, _ step: UndoableStep?) async throws(RunError) -> RunExit? {
+        try await executor.store.outlastDeadWorker(of: run)
         let undoneStep: CallPlace = executor.state.calls[place].reusedPlace ?? place
         var order: StepOrder?
         if let step {

@@ -103,7 +103,8 @@ struct KeyFamily: Hashable, CustomStringConvertible {
             ("rq:hf:due:*", "string", .always), ("rq:hf:wakes", "zset", .never), ("rq:hf:wake:*", "set", .never),
             ("rq:hf:woken:*", "hash", .always), ("rq:hf:staged", "zset", .never), ("rq:hf:batches", "zset", .never),
             ("rq:hf:readers:*", "set", .never), ("rq:hf:passed:*", "string", .never), ("rq:hf:awaited", "zset", .never),
-            ("rq:hf:starts:*", "string", .always), ("rq:hf:expiring:*", "zset", .never),
+            ("rq:hf:starts:*", "string", .always), ("rq:hf:forfeited", "zset", .always),
+            ("rq:hf:expiring:*", "zset", .never),
             ("rq:hf:batch:*", "list", .never), ("rq:hf:wakes:*", "hash", .never),
         ]
         for (pattern, type, expiry) in others { known[KeyFamily(pattern)] = (type, expiry) }

@@ -22,6 +22,7 @@ final class JobTrial: @unchecked Sendable {
     private let main: Machine
     private var keys: Set<String> = []
     private var done: Set<String> = []
+    private var enqueued: [String: Instant] = [:]
 
     init(_ main: Machine) { self.main = main }
 
@@ -86,9 +87,21 @@ final class JobTrial: @unchecked Sendable {
             "after": after,
         ]
         let job = try NewJob("effect", keywords: order, options: options)
+        enqueued["job-\(number)"] = main.now
         let operation = main.history.begin(HistoryFunction.enqueue, [.text("job-\(number)")])
         _ = try await main.untilAnswered { try await queue.enqueueOnce(job) }
         main.history.end(operation, .ok)
+    }
+
+    /// A living worker keeps its job for a whole lease, which cannot have begun before the job was enqueued.
+    private func judge(_ recovery: HoldfastJobs.Recovery) {
+        guard let since = enqueued[recovery.jobID.text], since.duration(to: main.now) < WorkerProcess.lease * 0.9 else {
+            return
+        }
+        world.reach("taken over at once")
+        if world.machines.contains(where: { $0.hostName == recovery.workerName }) {
+            world.violate(.jobs, "\(recovery.jobID) was taken from \(recovery.workerName), which lives")
+        }
     }
 
     @Sendable private func work(_ machine: Machine) async throws {
@@ -114,8 +127,10 @@ final class JobTrial: @unchecked Sendable {
             if world.mutant == .twoStepClaim {
                 group.addTask { try await TwoStepClaim("effects", process.client, runtime: machine).run() }
             }
-            try await process.run(
-                handlers, queues: ["effects"], concurrency: world.draw(1...4), observe: recorder.record)
+            try await process.run(handlers, queues: ["effects"], concurrency: world.draw(1...4)) { [self] event in
+                recorder.record(event)
+                if case .recovered(let job) = event { judge(job) }
+            }
             group.cancelAll()
         }
     }

@@ -35,6 +35,8 @@ enum Mutant: String, CaseIterable {
     case restoreOff = "restore-off"
     case releaseOnce = "release-once"
     case keyOff = "key-off"
+    /// A paused worker counts as dead.
+    case silenceCountsAsDeath = "silence-counts-as-death"
     case twoStepClaim = "two-step-claim"
     case staleCompletion = "stale-completion"
     case ownerOff = "owner-off"
@@ -65,6 +67,7 @@ enum Mutant: String, CaseIterable {
     /// Where it shows, and what it may break there.
     var target: (scenario: Scenario, promises: Set<Promise>) {
         switch self {
+        case .silenceCountsAsDeath: (.jobs, [.jobs])
         case .fenceOff: (.locks, [.updates])
         case .releaseWithoutCompare: (.locks, [.tenures])
         case .naiveToken: (.locks, [.tokens])
@@ -153,7 +156,7 @@ enum Mutant: String, CaseIterable {
             ]
         case .fenceOff, .releaseWithoutCompare, .rejoinAtOnce, .keyOff, .twoStepClaim, .answerOff,
             .stoppingWorkerGoesOn, .unsyncedNodeVotes, .hastyLookUp, .lapseCountsAsEnd, .readsOff, .witnessOff,
-            .anyAddress, .twinsLast, .hastyInit, .tokensFromZero:
+            .anyAddress, .twinsLast, .hastyInit, .tokensFromZero, .silenceCountsAsDeath:
             []
         }
     }

@@ -19,6 +19,7 @@ final class World {
     private(set) var steps: Int = 0
     var random: SeededGenerator
     var record: Record = .init()
+    var livenessLocks: [String: (holder: Machine, owner: String)] = [:]
     var machines: [Machine] = []
     /// The servers by the host names that lead to them.
     var hosts: [String: Server] = [:]

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import fcntl
 import logging
+import os
 import signal
 import sys
 import threading
 import time
 import traceback
 from collections.abc import Callable, Sequence
+from typing import BinaryIO
 
 from .._adapters.served import workflow_of
 from .._blocking import finish
@@ -34,6 +38,7 @@ log: logging.Logger = logging.getLogger("holdfast_agents")
 _LEVELS: dict[str, int] = {"failed": logging.ERROR, "stopped": logging.WARNING, "cancelled": logging.WARNING}
 # While the store is away, the engine reports the same trouble several times a second.
 _TROUBLE_PAUSE: float = 10.0
+_liveness_files: list[BinaryIO] = []
 _RESTART_PAUSE: float = 1.0
 
 
@@ -104,7 +109,9 @@ class Worker:
         log.info("the worker has stopped")
 
     async def _run_once(self, client: Client, stop: asyncio.Event, started: Callable[[], None]) -> None:
-        request = client._child.connection().request("serve", independent=True, reports=True, **self._fields)
+        request = client._child.connection().request(
+            "serve", independent=True, reports=True, locks_liveness=True, **self._fields
+        )
         reply = await self._serve(request, client, stop, started)
         if reply.get("error", {}).get("code") == "lease_lost":
             log.warning("this process was paused for longer than its lease, and has lost its runs")
@@ -139,6 +146,7 @@ class Worker:
                 elif message["event"] == "metrics":
                     log.info("the worker's metrics are at %s", message["url"])
                 elif message["event"] == "serving":
+                    _hold_liveness_lock(message["liveness"])
                     log.info("the worker %s serves %s", message["worker"], ", ".join(self._workflows))
                     for database in self._databases:
                         tasks.add(asyncio.create_task(relay(database._driver, client._child.connection)))
@@ -170,6 +178,18 @@ class Worker:
         if message not in self._troubles:
             self._troubles[message] = now
             log.warning("%s", _indented(message))
+
+
+def _hold_liveness_lock(path: str | None) -> None:
+    """Other workers take this one's runs at once if nobody holds the lock. A step may outlive the child process."""
+    for removed in [file for file in _liveness_files if os.fstat(file.fileno()).st_nlink == 0]:
+        _liveness_files.remove(removed)
+        removed.close()
+    if path is not None:
+        # The worker may have stopped already.
+        with contextlib.suppress(FileNotFoundError):
+            _liveness_files.append(open(path, "rb"))  # noqa: SIM115
+            fcntl.flock(_liveness_files[-1], fcntl.LOCK_SH)
 
 
 def _has_undo(thing: object) -> bool:

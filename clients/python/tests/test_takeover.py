@@ -1,0 +1,63 @@
+"""Only the proof of a worker's death ends its leases early. Its child process dies too, and so releases nothing."""
+
+import fcntl
+import os
+import signal
+import sys
+from pathlib import Path
+
+import pytest
+from support import PATIENCE, eventually, state, store
+
+HOUR = "3600"
+
+
+@pytest.fixture
+def hanging(launch, client, name):
+    """Returns a worker that hangs in a step, and the id of its child process."""
+
+    def start(lease, then):
+        worker = launch(sys.executable, "mortal.py", name, lease)
+        client.start(name, then, id=name)
+        return worker, int(next(line for line in worker.stdout if line.strip().isdigit()))
+
+    return start
+
+
+def kill(worker, child):
+    worker.send_signal(signal.SIGSTOP)
+    eventually(lambda: state(worker.pid) == "T")
+    os.kill(child, signal.SIGKILL)
+    worker.kill()
+    worker.wait()
+    eventually(lambda: state(child) in "ZX")
+
+
+def test_a_successor_goes_on_long_before_the_lease_ends(hanging, launch, client, effects, name):
+    kill(*hanging(HOUR, "ends"))
+    launch(sys.executable, "mortal.py", name, HOUR)
+    assert client.wait(name, timeout=PATIENCE).status == "completed"
+    assert len(effects.lines("attempt")) == 2
+
+
+def test_a_paused_worker_whose_child_is_dead_keeps_its_lock(hanging):
+    worker, child = hanging(HOUR, "ends")
+    (path,) = [link.resolve() for link in Path(f"/proc/{child}/fd").iterdir() if "-workers-" in str(link.resolve())]
+    worker.send_signal(signal.SIGSTOP)
+    eventually(lambda: state(worker.pid) == "T")
+    os.kill(child, signal.SIGKILL)
+    eventually(lambda: state(child) in "ZX")
+    with path.open() as file, pytest.raises(BlockingIOError):
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+
+@pytest.mark.parametrize("then", ["looks up", "undoes"])
+def test_a_look_up_and_an_undo_wait_for_the_whole_lease(hanging, launch, client, effects, name, then):
+    kill(*hanging("8", then))
+    job, queue = store("HMGET", f"rq:hf:run:{name}", "job", "queue")
+    leases = store("-2", "ZRANGE", f"rq:lease:{queue}", "0", "-1", "WITHSCORES")
+    (end,) = [float(score) for member, score in zip(leases[::2], leases[1::2], strict=True) if member.startswith(job)]
+    launch(sys.executable, "mortal.py", name, HOUR)
+    client.wait(name, timeout=PATIENCE)
+    (line,) = effects.lines("at ")
+    assert float(line.split()[1]) >= end - 0.01
