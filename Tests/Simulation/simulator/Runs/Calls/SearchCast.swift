@@ -31,7 +31,7 @@ struct SearchCast: Sendable {
         return .agent(agent)
     }
 
-    /// Tries a step again that is said to have had no effect.
+    /// Tries a step again that is said to have had no effect. Any other failure of a step ends the run.
     private func workflow(_ tools: [AnyTool]) -> Workflow<String, String> {
         Workflow("steps") { run, _ in
             for tool in tools {
@@ -42,7 +42,7 @@ struct SearchCast: Sendable {
                 }
             }
             return "done"
-        }
+        }.refusals(StepFailure.self)
     }
 
     private func tool(_ intent: SearchPlan.Intent, of node: SearchPlan.Node) -> AnyTool {
