@@ -187,7 +187,7 @@ add(
             "HoldfastJobs",
             [
                 "CZlib", "HoldfastCrypto", "HoldfastHTTP", "HoldfastJSON", "HoldfastJobSchema", "HoldfastLocks",
-                "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", deque, log, metrics, tracing,
+                "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", "HoldfastValues", deque, log, metrics, tracing,
             ]),
         module("HoldfastPrograms", ["HoldfastJSON", "HoldfastJobs", "HoldfastProcess", "HoldfastRuntime"]),
         module("HoldfastServices", ["HoldfastJobs", "HoldfastLocks", "HoldfastRedis", serviceLifecycle]),
@@ -748,8 +748,8 @@ if Context.environment["HOLDFAST_SIMULATOR"] != nil {
                 "simulator",
                 [
                     "HoldfastAgents", "HoldfastBridge", "HoldfastChaos", "HoldfastHistory", "HoldfastJobs",
-                    "HoldfastLocks", "HoldfastRedis", "HoldfastResources", "HoldfastRunCore", "HoldfastRunStore",
-                    "HoldfastRuntime", "HoldfastWorkflows", "TestWorld", arguments, log, nioCore,
+                    "HoldfastLocks", "HoldfastProcess", "HoldfastRedis", "HoldfastResources", "HoldfastRunCore",
+                    "HoldfastRunStore", "HoldfastRuntime", "HoldfastWorkflows", "TestWorld", arguments, log, nioCore,
                 ], resources: [.embedInCode("Servers/lockstep.c.txt")])
         ])
 }

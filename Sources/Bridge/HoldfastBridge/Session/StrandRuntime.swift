@@ -1,3 +1,4 @@
+package import HoldfastProcess
 package import HoldfastRedis
 package import HoldfastRuntime
 

@@ -1,5 +1,6 @@
 import Foundation
 import HoldfastLocks
+import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
 import Synchronization

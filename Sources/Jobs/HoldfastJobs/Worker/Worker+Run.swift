@@ -1,3 +1,4 @@
+import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
 import Synchronization

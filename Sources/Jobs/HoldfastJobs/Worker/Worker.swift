@@ -1,4 +1,5 @@
 import HoldfastLocks
+import HoldfastProcess
 public import HoldfastRedis
 import HoldfastRuntime
 public import Logging

@@ -18,13 +18,13 @@ final class TicketLimiter: Sendable {
     }
 
     private struct State {
-        var admitted: Set<ObjectIdentifier> = []
+        var admitted: IdentityMap<Entry> = IdentityMap()
         var tickets: [LockName: Int] = [:]
         /// A name has entries here only while it has tickets.
         var waiting: [LockName: Deque<Entry>] = [:]
 
         mutating func admit(_ entry: Entry) {
-            admitted.insert(ObjectIdentifier(entry))
+            admitted[ObjectIdentifier(entry)] = entry
             for name in entry.names { tickets[name, default: 0] += 1 }
         }
 
@@ -54,7 +54,7 @@ final class TicketLimiter: Sendable {
 
     func leave(_ entry: Entry) {
         let next = state.withLock { state -> [Entry] in
-            guard state.admitted.remove(ObjectIdentifier(entry)) != nil else {
+            guard state.admitted[ObjectIdentifier(entry)].take() != nil else {
                 for name in entry.names {
                     guard let place = state.waiting[name]?.firstIndex(where: { $0 === entry }) else { continue }
                     state.waiting[name]?.remove(at: place)

@@ -39,8 +39,8 @@ struct ApplicationCoverage {
         }
         if !aims.isEmpty, !log.hasProbes, !log.hasLocks {
             checklist.add(untested: [
-                "the work of workers that chaos cannot observe. Keep PYTHONPATH for those of RQ and Celery. For others, "
-                    + "give the faults 'points: [any]', and let your check look for lost work"
+                "the work of workers that chaos cannot observe. Keep PYTHONPATH for those of RQ and Celery. "
+                    + "For others, give the faults 'points: [any]', and let your check look for lost work"
             ])
         }
         return checklist.tested == 0 && checklist.untested.isEmpty ? nil : checklist

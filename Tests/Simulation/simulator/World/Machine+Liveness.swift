@@ -1,3 +1,4 @@
+import HoldfastProcess
 import HoldfastRuntime
 
 /// Two of three processes share a host, where they see each other's locks.

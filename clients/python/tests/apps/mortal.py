@@ -28,8 +28,9 @@ def undo(*_):
 @hf.workflow(name=sys.argv[1], refusals=ValueError)
 def mortal(run, then: str):
     if then == "looks up":
-        return run.step(hang_once, look_up=hf.LookUp(note_time, lands_within=0.1))
-    run.step(hang_once, effect="idempotent", undo=undo)
+        run.step(hang_once, look_up=hf.LookUp(note_time, lands_within=0.1))
+    else:
+        run.step(hang_once, effect="idempotent", undo=undo)
     if then == "undoes":
         raise ValueError("no")
 

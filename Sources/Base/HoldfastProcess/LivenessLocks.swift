@@ -1,3 +1,5 @@
+package import HoldfastRuntime
+
 /// A lock that a process holds for as long as it lives.
 package struct LivenessLock: Sendable {
     /// Names the very lock. A copy of its file, or that file after a reboot, has another identity.

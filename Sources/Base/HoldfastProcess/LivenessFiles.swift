@@ -1,4 +1,5 @@
 import Glibc
+import HoldfastRuntime
 
 /// Each lock is a file under flock(2), which the kernel frees when its last holder has ended.
 ///

@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastProcess
 import HoldfastRuntime
 import Testing
 
