@@ -7,9 +7,10 @@ import os
 import signal
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from support import PATIENCE, eventually, holdfast, store
+from support import PATIENCE, eventually, holdfast, store, worker
 
 import holdfast_agents as hf
 
@@ -311,3 +312,23 @@ def test_a_trace_continues_from_the_start_into_a_step(client, name):
             traced = flow.start()
         assert traced.result(PATIENCE) == 4711
         assert flow.start().result(PATIENCE) != 4711
+
+
+def test_a_caller_hears_of_a_question_that_a_worker_has_asked_between_its_looks(client, name):
+    @hf.workflow(name=name)
+    def order(run):
+        run.receive("paid")
+        run.ask("ship")
+
+    with hf.Client() as caller, ThreadPoolExecutor() as pool:
+        calling = pool.submit(order.run, id=name, client=caller)
+        eventually(lambda: store("PUBSUB", "NUMSUB", f"rq:hf:watch:{name}")[1])
+        child = caller._child.connection().pid
+        os.kill(child, signal.SIGSTOP)
+        try:
+            with worker(order):
+                client.send(name, "paid")
+                eventually(lambda: client.questions(name))
+        finally:
+            os.kill(child, signal.SIGCONT)
+        assert isinstance(calling.exception(PATIENCE), hf.RunWaiting)

@@ -47,11 +47,17 @@ extension AgentRuns {
             var nextLook: Instant = runtime.now
             var looks: Int = 0
             var lastSweep: Int = 0
-            var children: Int = (try? await store.childCount(of: run)) ?? 1
+            var children: Int = 0
+            var entries: Int?
             while !isStopping() {
                 // Nobody tells a run what happens to its children.
                 if news.take() || children > 0 || runtime.now >= nextLook {
-                    guard (try? await store.record(of: run))?.status == .waiting else { break }
+                    guard let record = try? await store.record(of: run), record.status == .waiting else { break }
+                    // Between two looks, a worker may have taken the run as far as its next wait.
+                    if exchange(&entries, with: record.entries) != record.entries {
+                        if (try? await waitsForPerson(run)) == true { break }
+                        children = (try? await store.childCount(of: run)) ?? 1
+                    }
                     nextLook = runtime.now.advanced(by: Self.lookInterval)
                     looks += 1
                 }
@@ -60,7 +66,6 @@ extension AgentRuns {
                     if (try? await waitsForPerson(run)) == true { break }
                     // A child that this caller has executed has no worker that would end it after a cancellation.
                     // The more children there are, the more looks share the cost of checking all of them.
-                    children = (try? await store.childCount(of: run)) ?? children
                     if looks - lastSweep >= children {
                         lastSweep = looks
                         let tree: Set<String> = (try? await store.tree(of: run)) ?? []
