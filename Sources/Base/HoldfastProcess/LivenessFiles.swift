@@ -52,7 +52,7 @@ package struct LivenessFiles: LivenessLocks {
         return owners
     }
 
-    /// Whoever could write here could make a living worker seem dead.
+    /// Another user who could write here could make a living worker seem dead.
     private var isPrivate: Bool {
         var status = stat()
         return lstat(folder, &status) == 0 && status.st_uid == geteuid() && status.st_mode == S_IFDIR | 0o700

@@ -15,7 +15,7 @@ struct OperationSearch: SearchContext {
 
     static let lateDoubt: String = "the time budget was used up. Raise --races-budget, or choose fewer tests"
     static let unpairedDoubt: String = "two calls answer otherwise in a row than in their test"
-    /// Whoever ignores this name has no job repeated while the leases of its dead worker last.
+    /// If the user ignores this name, no job is repeated while the leases of its dead worker last.
     static let earlyRepetition: String = "early repetition"
     private static let mostCommands: Int = 300
     private static let orders: [[Racer]] = [[.a, .b], [.b, .a], [.b], [.a]]
@@ -64,7 +64,7 @@ struct OperationSearch: SearchContext {
         return result
     }
 
-    /// What depends on the time of day is noise only for a run in which time has passed.
+    /// A value that depends on the time of day is noise only for a run in which time has passed.
     private func judge(for run: OperationRun) -> OperationJudge {
         var comparison = comparison
         if run.outcome?.isLate == true, let late, let usual = serial[[.a]] { comparison.learn(from: usual, and: late) }

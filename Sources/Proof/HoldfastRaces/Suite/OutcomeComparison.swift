@@ -51,7 +51,7 @@ struct OutcomeComparison: Sendable {
 
     var masks: Set<String> { Set(maskedColumns.map(\.title)) }
 
-    /// Whatever differs between the outcomes of two equal serial runs is noise.
+    /// A value is noise if it differs between the outcomes of two equal serial runs.
     mutating func learn(from first: Outcome, and second: Outcome) {
         for difference in differences(of: first, from: second) where difference.extraRows == 0 {
             maskedColumns.formUnion(difference.columns.map { Column(table: difference.table, name: $0) })
@@ -113,7 +113,7 @@ struct OutcomeComparison: Sendable {
         }
     }
 
-    /// The fields that are not null. Of a noisy column only that counts.
+    /// The fields that are not null. A noisy column is compared only by that.
     private mutating func plainFields(of row: Outcome.Row) -> [String: String] {
         var fields: [String: String] = [:]
         for case (let name, let value?) in row.fields {

@@ -55,7 +55,7 @@ struct TwinRedis: Sendable {
         }
     }
 
-    /// What the run has published. The server counts that, because a script may publish too.
+    /// The run's published messages. The server counts them, because a script may publish too.
     func messages() async throws -> [SideEffect] {
         let info = try await inspector.client(.redis).send(RedisCommand("INFO", "commandstats")).text ?? ""
         let count = info.matches(of: /cmdstat_s?publish:calls=([0-9]+)/).compactMap { Int($0.1) }.reduce(0, +)

@@ -76,6 +76,6 @@ class ProcessCallers:
 
 
 def _start_in_context(start: Callable[..., None], thread: Any) -> None:
-    """What the threads of a job do belongs to its caller."""
+    """A job's threads act as its caller."""
     thread.run = functools.partial(contextvars.copy_context().run, thread.run)
     start(thread)

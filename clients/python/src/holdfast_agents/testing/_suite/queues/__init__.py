@@ -22,7 +22,7 @@ _PACKAGES: dict[str, ModuleType] = {
     "arq": arq,
     "rq": rq,
 }
-# What the libraries themselves keep in Redis. The effects of their tasks are compared instead.
+# The libraries' own data in Redis. The effects of their tasks are compared instead.
 OWN_KEYS: list[str] = ["Redis key rq:*", "Redis key arq:*", "Redis key huey.*"]
 
 

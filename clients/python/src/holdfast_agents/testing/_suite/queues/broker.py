@@ -71,7 +71,7 @@ class Broker:
             self._shared.add("ended", True)
 
     def close(self) -> None:
-        """What the end of the set-up enqueues goes to its real broker."""
+        """The end of the set-up sends its tasks to the real broker."""
         self._running = None
 
     def _open(self, job: Delivery) -> dict[Any, Delivery]:
