@@ -1,5 +1,5 @@
-import HoldfastRedis
-import HoldfastRuntime
+package import HoldfastRedis
+package import HoldfastRuntime
 
 /// The number above which a node begins to issue tokens when an operator admits it.
 public enum AdmissionFloor: Sendable, Hashable {
@@ -31,7 +31,7 @@ public enum AdmissionFloor: Sendable, Hashable {
 
 extension RedisReply {
     /// The reply to TIME; nil if it has another shape.
-    var time: WallTime? {
+    package var time: WallTime? {
         guard let parts = array, parts.count == 2, let seconds = parts[0].integer, let microseconds = parts[1].integer,
             (0...1 << 40).contains(seconds), (0..<1_000_000).contains(microseconds)
         else { return nil }

@@ -18,7 +18,7 @@ final class TicketLimiter: Sendable {
     }
 
     private struct State {
-        var admitted: IdentityMap<Entry> = IdentityMap()
+        var admitted = IdentityMap<Entry>()
         var tickets: [LockName: Int] = [:]
         /// A name has entries here only while it has tickets.
         var waiting: [LockName: Deque<Entry>] = [:]

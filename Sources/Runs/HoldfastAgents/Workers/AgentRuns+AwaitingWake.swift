@@ -38,7 +38,7 @@ extension AgentRuns {
     private func poll(
         _ run: String, in store: RunStore, _ isStopping: () -> Bool, until condition: () -> Bool
     ) async throws -> Bool {
-        let news: RunNews = RunNews()
+        let news = RunNews()
         return try await withThrowingTaskGroup(of: Void.self) { group in
             defer { group.cancelAll() }
             group.addTask { await news.listen(to: run, in: store) }

@@ -9,8 +9,8 @@ final class RunNews: Sendable {
         var hasNews: Bool = false
     }
 
-    let wakeUp: WakeUp = WakeUp()
-    private let state: Mutex<State> = Mutex(State())
+    let wakeUp = WakeUp()
+    private let state = Mutex(State())
 
     /// Whether there was a message since the last call. Without a subscription there may always have been one.
     func take() -> Bool { state.withLock { exchange(&$0.hasNews, with: false) || !$0.isListening } }

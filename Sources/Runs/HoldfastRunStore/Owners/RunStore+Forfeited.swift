@@ -1,4 +1,5 @@
 import HoldfastJobs
+import HoldfastLocks
 import HoldfastRedis
 import HoldfastRuntime
 
@@ -14,9 +15,10 @@ extension RunStore {
         let ends = zip(leases, leases.dropFirst()).filter { job, _ in job.hasPrefix("\(stem)-") }
         guard let end = ends.compactMap({ Double($1) }).max() else { return }
         // The score is by the store's clock, which need not agree with this machine's.
-        let time = try await send(RedisCommand("TIME")).array?.compactMap { $0.text.flatMap(Double.init) } ?? []
-        guard time.count == 2 else { throw .damaged("the store gave an unknown reply") }
-        let left = end - time[0] - time[1] / 1_000_000
+        guard let time = try await send(RedisCommand("TIME")).time else {
+            throw .damaged("the store gave an unknown reply")
+        }
+        let left = end - time.seconds
         if left > 0, (try? await client.runtime.sleep(for: .seconds(left))) == nil { throw .lostOwnership(run: run) }
     }
 }
