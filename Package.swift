@@ -39,6 +39,7 @@ let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let arguments = optional("ArgumentParser", of: "swift-argument-parser")
 let nioSSL = optional("NIOSSL", of: "swift-nio-ssl")
 let deque = Target.Dependency.product(name: "DequeModule", package: "swift-collections")
+let hashTrees = Target.Dependency.product(name: "HashTreeCollections", package: "swift-collections")
 
 let metrics = Target.Dependency.product(name: "CoreMetrics", package: "swift-metrics")
 let tracing = Target.Dependency.product(name: "Tracing", package: "swift-distributed-tracing")
@@ -196,7 +197,7 @@ add(
 add(
     "Sources/Runs",
     [
-        module("HoldfastRunCore", ["HoldfastCrypto", "HoldfastJSON", "HoldfastRuntime", "HoldfastValues"]),
+        module("HoldfastRunCore", ["HoldfastCrypto", "HoldfastJSON", "HoldfastRuntime", "HoldfastValues", hashTrees]),
         // It compiles beside the store, which shortens the first build.
         module("HoldfastModels", ["HoldfastHTTP", "HoldfastRunCore", "HoldfastRuntime", log, metrics, tracing]),
         // HoldfastAgents exports the store and the archive, so their names are released.

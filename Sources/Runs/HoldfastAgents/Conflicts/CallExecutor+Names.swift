@@ -19,7 +19,8 @@ extension CallExecutor {
         else { return nil }
         let call: CallTable.Call = state.calls[index]
         let author: Author = state.calls.author(of: index)
-        let basis: ReadSet = (call.basis ?? state.calls.reads).restricted(to: names.compared.map(\.text), author)
+        let compared = names.compared.map(\.text)
+        let basis: ReadSet = state.calls.basis(of: index, for: compared).restricted(to: compared, author)
         // A check would find nothing to compare. Without it, the call shares a write with the end of the one before.
         if !names.needsCheck, basis.isEmpty, request.thread == nil, request.parent == nil, order.undoneStep == nil,
             !host.locks.hasTurn

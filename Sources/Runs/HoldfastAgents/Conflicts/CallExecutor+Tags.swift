@@ -39,7 +39,7 @@ extension CallExecutor {
         let reads = order.repeaters.isEmpty ? [] : state.calls.reads(of: ReadSet.tagKey, before: index, order)
         return TaggedBasis(
             store: store, request: request, order: order,
-            known: (state.calls[index].basis ?? state.calls.reads).restricted(to: [ReadSet.tagKey], author),
+            known: state.calls.basis(of: index, for: [ReadSet.tagKey]).restricted(to: [ReadSet.tagKey], author),
             author: author, answer: state.calls.answer(of: index, order.answer),
             waived: state.calls.waivedReads(of: index), rechecker: rechecker(for: index, order, tagged: reads))
     }

@@ -42,8 +42,8 @@ extension CallTable {
         package var nameValues: [String: JSONValue]?
         /// Nil until the table has the call.
         var history: ConflictHistory.Record?
-        /// The run's reads when the call was asked for, if other branches may have read more since.
-        package var basis: ReadSet?
+        /// Nil as long as the call rests on the run's newest reads.
+        var basis: CallBasis?
 
         /// Why the call waits before its next attempt, and how often it has waited.
         package var blockage: Blockage?

@@ -21,6 +21,7 @@ package struct CallTable: Sendable {
     package private(set) var openIndexes: [Int] = []
     /// Whether the open calls have a ``Call/basis`` each, as they do once calls have joined their position.
     private var hasGrown: Bool = false
+    private var bases = BasisLog()
     /// The index of a call of the last position whose unknown outcome ends the run. No other call may begin then.
     package private(set) var fatal: Int?
     /// The tokens of the runs that calls have started.
@@ -88,6 +89,8 @@ package struct CallTable: Sendable {
         steps.append(calls)
         (openIndexes, fatal) = (calls.indices.filter { calls[$0].outcome == nil }, nil)
         hasGrown = calls.contains { $0.batch > 0 }
+        if calls.allSatisfy({ $0.basis == nil }) { bases = BasisLog() }
+        for index in openIndexes { bases.resume(&steps[steps.count - 1][index].basis) }
         for index in openIndexes where calls[index].history == nil { register(index) }
     }
 
@@ -102,7 +105,7 @@ package struct CallTable: Sendable {
         guard let first = steps.last?.count else { return }
         let last: Int = steps.count - 1
         keepBases()
-        let calls = wanted.map { resolve(Call(wanted: $0, basis: reads, batch: first)) }
+        let calls = wanted.map { resolve(Call(wanted: $0, basis: bases.basis(reads), batch: first)) }
         steps[last] += calls
         openIndexes += first..<first + wanted.count
         for index in first..<first + wanted.count { register(index) }
@@ -128,17 +131,13 @@ package struct CallTable: Sendable {
     }
 
     private mutating func keepBases() {
-        if !hasGrown { for index in openIndexes { steps[steps.count - 1][index].basis = reads } }
+        if !hasGrown { for index in openIndexes { steps[steps.count - 1][index].basis = bases.basis(reads) } }
         hasGrown = true
     }
 
-    private mutating func changeBases(_ body: (inout ReadSet) -> Void) {
-        guard hasGrown else { return }
-        for index in openIndexes {
-            guard var basis = steps[steps.count - 1][index].basis.take() else { continue }
-            body(&basis)
-            steps[steps.count - 1][index].basis = basis
-        }
+    /// The reads on which a call of the last position rests. They are valid only for these names.
+    package func basis(of index: Int, for names: [String]) -> ReadSet {
+        self[index].basis.map { bases.reads(of: $0, for: names) } ?? reads
     }
 
     mutating func noteEffect(_ note: EffectNote, of event: RunEvent, at time: WallTime) {
@@ -182,15 +181,13 @@ package struct CallTable: Sendable {
             voidUnusedReservation(at: place)
         case .observed(let place, let observation):
             let author: Author = isOpen(place) ? author(of: place.index) : .root
-            func learn(_ reads: inout ReadSet) {
+            @Sendable func learn(_ reads: inout ReadSet) {
                 reads.inherit(observation.inherited)
                 reads.recall(observation.recalled)
                 reads.confirm(observation.confirmed, for: author)
             }
             learn(&reads)
-            if !observation.inherited.isEmpty || !observation.confirmed.isEmpty || !observation.recalled.isEmpty {
-                changeBases(learn)
-            }
+            if hasGrown { bases.add(to: observation.checkedKeys, learn) }
             change(place) { call in
                 (call.observation, call.blockage) = (observation, nil)
                 call.nameValues = observation.nameValues ?? call.nameValues
@@ -224,7 +221,7 @@ package struct CallTable: Sendable {
             origins = CallOrigins(request)
         case .carried(let carried):
             reads.inherit(carried: carried)
-            changeBases { $0.inherit(carried: carried) }
+            if hasGrown { bases.add(to: [ReadSet.tagKey]) { $0.inherit(carried: carried) } }
         case .begun, .answered, .planned, .said, .waiting, .forgot, .shortened, .marked, .finished: break
         case .reported, .sent, .requested: break
         }
@@ -264,6 +261,7 @@ package struct CallTable: Sendable {
         openIndexes.firstIndex(of: place.index).map { _ = openIndexes.remove(at: $0) }
         // A step that is made again has its old arguments, and so still rests on the old reads.
         if case .succeeded = outcome { steps[last][place.index].basis = nil }
+        bases.pause(&steps[last][place.index].basis)
         voidUnusedReservation(at: place)
         conflicts.add(ended: self[place])
         if case .succeeded = outcome, let ended = self[place].history?.ended, !ended.isEmpty {
@@ -279,8 +277,8 @@ package struct CallTable: Sendable {
             if let write = observation.write, self[place.index].mayHaveTakenEffect, caller == .program {
                 writes.add(write, at: place)
             }
-            if hasSucceeded, observation.write != nil || !observation.writtenTags.isEmpty {
-                changeBases { $0.apply(writesOf: observation, by: author) }
+            if hasSucceeded, hasGrown {
+                bases.add(to: observation.writtenKeys) { $0.apply(writesOf: observation, by: author) }
             }
         }
         if case .unknown = outcome, caller == .model { fatal = fatal ?? place.index }

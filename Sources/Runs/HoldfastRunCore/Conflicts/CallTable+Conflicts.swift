@@ -10,7 +10,7 @@ extension CallTable {
 
     /// The reads on which a call of the last position rests.
     package func reads(of name: String, before index: Int, _ order: CallOrder) -> [NameRead] {
-        (self[index].basis ?? reads).reads(
+        basis(of: index, for: [name]).reads(
             of: name, by: author(of: index), before: answer(of: index, order.answer),
             tools: Set((order.readers ?? [:]).keys))
     }
@@ -18,7 +18,7 @@ extension CallTable {
     /// Whether the call's author has strict reads, or may have some from its thread or its parent.
     package func mayHaveStrictReads(_ index: Int, _ order: CallOrder, _ request: RunRequest) -> Bool {
         request.inherited?.hasStrictReads == true || request.thread != nil && !order.repeaters.isEmpty
-            || (self[index].basis ?? reads).hasStrictReads(for: author(of: index))
+            || basis(of: index, for: [ReadSet.tagKey]).hasStrictReads(for: author(of: index))
     }
 
     /// Whether a call without tags must wait for the repetition of strict reads. An undo and a cleanup cannot read

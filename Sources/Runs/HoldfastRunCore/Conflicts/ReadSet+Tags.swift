@@ -1,3 +1,5 @@
+import HashTreeCollections
+
 /// The reads that have reported ``ReadTags``. Nobody knows the names of a write before it runs, so it gets all these
 /// reads of its author, and they have one key.
 extension ReadSet {

@@ -1,3 +1,5 @@
+import HashTreeCollections
+
 /// A conversation keeps all its tagged reads in one field. A journal has only those that its run has made, changed or
 /// found stale, because each run would otherwise store the reads of all runs before it.
 extension ReadSet {

@@ -1,3 +1,4 @@
+import HashTreeCollections
 import HoldfastValues
 
 /// The reads on which a run's writes rest, as a value. It follows from the journal.
@@ -12,15 +13,16 @@ public struct ReadSet: Sendable, Hashable {
     /// A write repeats so many of the newest reads of its name. The older ones keep only their version.
     package static let mostRepeatedSources: Int = 16
 
-    var reads: [String: [Author: [NameRead]]]
+    /// Each open call keeps a copy of the set, and the copies of a tree share what has not changed.
+    var reads: TreeDictionary<String, [Author: [NameRead]]>
     /// The keys for which the run has got the reads of its thread or its parent.
-    private var inheritedKeys: Set<String>
+    private var inheritedKeys: TreeSet<String>
     /// The sources of the thread's tagged reads that the run has got singly.
     var recalledSources: Set<String>
 
     package init(_ reads: Reads = [:]) {
-        self.reads = reads.mapValues { [.root: $0] }
-        inheritedKeys = Set(reads.filter { $0.value.contains(where: \.origin.isInherited) }.keys)
+        self.reads = TreeDictionary(reads.mapValues { [.root: $0] })
+        inheritedKeys = TreeSet(reads.filter { $0.value.contains(where: \.origin.isInherited) }.keys)
         recalledSources = Set((reads[Self.tagKey] ?? []).filter { $0.origin == .thread }.map(\.source))
         if !recalledSources.isEmpty { inheritedKeys.remove(Self.tagKey) }
     }
@@ -44,7 +46,7 @@ public struct ReadSet: Sendable, Hashable {
 
     /// The reads of the whole run, as other runs take them over.
     package var detached: Reads {
-        reads.compactMapValues { lists in
+        Dictionary(uniqueKeysWithValues: reads.map { ($0, $1) }).compactMapValues { lists in
             let live: [NameRead] = (lists[.root] ?? []).filter { $0.replacedIn == nil }
             let hasOwn: Bool = live.contains { !$0.origin.isInherited }
             let kept: [NameRead] = live.filter {
