@@ -108,15 +108,13 @@ extension LockScripts {
     /// cluster.
     static func checkView(of voter: String) -> LuaFragment {
         LuaFragment(
-            needs: "vote", defines: "cluster members", names: names,
+            needs: "vote ownCluster", defines: "cluster members", names: names,
             """
             local cluster, members
             if not ($vote.isOfStore) then
                 cluster, members = string.match(\(voter), ' @(%S*)'), redis.call('GET', $key.members)
             end
-            if cluster and cluster ~= redis.call('HGET', $nodeKey, $nodeField.cluster) then
-                return {$reply.mayNotVote, 0}
-            end
+            if cluster and cluster ~= ownCluster then return {$reply.mayNotVote, 0} end
             if members and members ~= string.match(\(voter), ' %d.*') then
                 for entry, place, latest in string.gmatch(members, '( (%d+)=)(%d+)') do
                     local used = string.match(\(voter), entry .. '(%d+)')

@@ -33,7 +33,8 @@ extension LockScripts {
         local redis, KEYS, ARGV = redis, KEYS, ARGV
         local grants, last, names = $arg.grants + 0, #KEYS, 1
         local floor, high, maximum
-        local vote = grants > 0 and redis.pcall('HGET', KEYS[last], $nodeField.vote)
+        local node = grants > 0 and redis.pcall('HMGET', KEYS[last], $nodeField.vote, $nodeField.cluster) or {}
+        local vote, ownCluster = unpack(node)
         local mayHaveLine, semaphore = (tonumber(redis.pcall('EXISTS', $key.anyLine, $key.anyTombstone)) or 0) > 0, nil
         local function read()
             \(readVote)
@@ -44,8 +45,8 @@ extension LockScripts {
             return redis.error_reply(string.find(problem, '^%u+ ') and problem or 'ERR ' .. problem)
         end
         local refusal = {$reply.mayNotVote, 0}
-        if type(vote) == 'table' then
-            refusal = vote
+        if node.err then
+            refusal = node
         elseif vote and $runID ~= '' and $vote.voter == $runID then
             local isRead, problem = pcall(read)
             refusal = not isRead and errorReply(problem) or problem

@@ -262,9 +262,9 @@ package enum LockScripts {
 
     /// Lua: reads the node's ``Vote``, and ends the script unless the last argument has the run id in it.
     static let checkVoter: LuaFragment = .init(
-        defines: "vote floor high maximum", names: names,
+        defines: "vote ownCluster floor high maximum", names: names,
         """
-        local vote = redis.call('HGET', $nodeKey, $nodeField.vote)
+        local vote, ownCluster = unpack(redis.call('HMGET', $nodeKey, $nodeField.vote, $nodeField.cluster))
         if not vote or $vote.voter ~= $runID then return {$reply.mayNotVote, 0} end
         if $vote.isOfStore and $hasForgotten then return {$reply.mayNotVote, 0} end
         local floor, high, maximum
