@@ -99,8 +99,10 @@ struct CallExecutor<State: RunProjection>: Sendable {
     /// Whether this worker must start nothing new, and hand the run on.
     var isLeaving: Bool { Task.isCancelled || host.isStopping() || machine.hasCodeLeft }
 
-    /// - Parameter opening: The messages before the first answer, if the run is new.
-    mutating func begin(opening: [Message]? = nil) async throws(RunError) {
+    /// - Parameters:
+    ///   - opening: The messages before the first answer, if the run is new.
+    ///   - mayJoinNextWrite: Whether the caller writes pending events soon, and stores nothing beside the journal.
+    mutating func begin(opening: [Message]? = nil, mayJoinNextWrite: Bool = false) async throws(RunError) {
         // A person or a look-up may settle a call that was cut off, and then no attempt voids its output.
         for index in state.calls.openIndexes where state.calls[index].stage == .begun {
             stream.void(state.calls.place(index).streamPart)
@@ -109,7 +111,12 @@ struct CallExecutor<State: RunProjection>: Sendable {
         await stream.flush()
         try await stopIfStartIsUndone()
         record(JournalEvent(.begun(worker: host.name, opening: opening), runKind: host.newKind))
-        apply(try await journal.commit(.running, summary: state.summary))
+        journal.isBeginning = true
+        // The creation has proved the owner. A run that other runs may limit or cancel needs the store's news first.
+        if mayJoinNextWrite, journal.token != nil, state.request?.parent == nil, state.request?.startedIn == nil {
+            return
+        }
+        try await commit()
         // A person may have settled a call, or the last worker was lost before it closed the claims.
         try await closeClaims(of: state.calls.current.indices.filter { state.calls[$0].outcome != nil })
         try await returnReservations()

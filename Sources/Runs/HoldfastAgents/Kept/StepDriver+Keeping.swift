@@ -30,6 +30,7 @@ extension CallExecutor {
     fileprivate mutating func beginAgain() async throws(RunError) {
         witness?.beginActivation(after: journal.seen)
         record(.begun(worker: host.name, opening: nil))
-        apply(try await journal.commit(.running, summary: state.summary))
+        journal.isBeginning = true
+        try await commit()
     }
 }

@@ -77,7 +77,7 @@ package struct StepDriver {
         request.kind = kind
         request.context = executor.host.context
         request.trace = trace
-        try await executor.begin()
+        try await executor.begin(mayJoinNextWrite: kind.form == .replayed)
         if let mistake { return try await finish(RunEnd(changed: mistake), of: program, mayRefuse: false) }
         var end = await program.body(&self, request)
         end.next?.kind = program.kind

@@ -218,6 +218,7 @@ extension AgentRuns.Service {
         journal.retention = request.retention
         if case .agent(let agent) = performer { journal.retention = journal.retention.completed(by: agent.retention) }
         journal.retention = journal.retention.completed(by: runs.workerRetention)
+        journal.token = record.token
         journal.thread = request.thread
         journal.deadline = admission.deadline
         journal.ended = { [ended] in ended(run, request.agent, $0) }

@@ -53,9 +53,11 @@ package struct RunJournal: Sendable {
     package var deadline: WallTime?
     /// Called when the store has the end of the run.
     package var ended: @Sendable (RunEnd) -> Void = { _ in }
-    /// A fencing token, from the first write on. That write proves that this worker has the run, so every later owner
-    /// of the run or of its thread gets a larger one.
-    package private(set) var token: Int64?
+    /// A fencing token, from the run's creation or the first write on. Each proves that this worker has the run, so
+    /// every later owner of the run or of its thread gets a larger one.
+    package var token: Int64?
+    /// Whether the next write begins an activation.
+    package var isBeginning: Bool = false
     /// The time of the first write, by the store's clock. Nil also if its first reply was lost.
     package private(set) var began: WallTime?
     /// The mark of the next entry `waiting`, if this process keeps the execution.
@@ -144,8 +146,8 @@ package struct RunJournal: Sendable {
     /// Retries until the store has answered or the lease has ended. A retry writes nothing twice. A cancelled caller
     /// still completes the write.
     /// - Throws: `RunError.lostOwnership`, `.store`.
-    package mutating func commit(_ status: RunStatus? = nil, summary: RunSummary) async throws(RunError) -> [RunEntry] {
-        _ = try await write(adding: [], Change(status: status), summary)
+    package mutating func commit(summary: RunSummary) async throws(RunError) -> [RunEntry] {
+        _ = try await write(adding: [], Change(), summary)
         return try await news()
     }
 
@@ -237,6 +239,8 @@ package struct RunJournal: Sendable {
         adding more: [MarkedEvent], _ change: Change, _ summary: RunSummary
     ) async throws(RunError) -> Answer {
         let events: [MarkedEvent] = pending + more
+        var change: Change = change
+        if isBeginning, change.status == nil { change.status = .running }
         if events.isEmpty && change.status == nil { return .written }
         var effects: EffectTerms = effects
         for (entry, _) in events { effects.apply(entry.event, entry.effect) }
@@ -266,6 +270,7 @@ package struct RunJournal: Sendable {
             position += events.count
             bytes += size
             pending = []
+            isBeginning = false
             self.effects = effects
             for followers in exchange(&endedFollowers, with: []) { await followers.discard(in: store) }
             return .written

@@ -9,6 +9,8 @@ package enum RunLua {
     /// - `MS`, `micros`: the server's time.
     /// - `live(id)`: returns the id if this run exists and has not ended, else nil.
     /// - `move(id, status, old, field, value, …)`: changes a run's status and further fields. `old` may be nil.
+    /// - `ownerToken()`: a fencing token for the owner of a run. Tokens never stay behind the clock, so they also grow
+    ///   if the store forgets their counter.
     /// - `write(id, kind, data)`: appends one entry. `tell(id)`: announces new entries.
     /// - `activate(id, taker, queue)`: enqueues the job that continues a run, in its queue; see ``RunRouter``.
     ///   With a `taker` the job is already taken, by this execution of an ``Attachment``. Returns queue and job.
@@ -80,6 +82,11 @@ package enum RunLua {
               call('HSET', run(id), $run.status, status, $run.updated, int(MS), ...)
               call('ZADD', $runKey.runs(status), int(MS), id)
             end
+            local function ownerToken()
+              local token = string.format('%.0f', math.max((call('GET', $runKey.runToken) or 0) + 1, tonumber(micros)))
+              call('SET', $runKey.runToken, token)
+              return token
+            end
 
             """
 
@@ -134,8 +141,9 @@ package enum RunLua {
               end
               -- A caller may be waiting to execute the run.
               if known.status == 'waiting' then tell(id) end
-              move(id, 'queued', known.status or '', 'activations', number, 'job', job, 'queue', queue,
-                'taker', taker or '')
+              -- The code of a new run begins before its caller writes anything else.
+              move(id, taker and not known.status and 'running' or 'queued', known.status or '', 'activations', number,
+                'job', job, 'queue', queue, 'taker', taker or '')
               return queue, job
             end
             local function jobState(id) return field($key.job(field(run(id), $run.job)), $field.status) end

@@ -46,6 +46,8 @@ package struct RunRecord: Sendable {
     package let keptBy: String?
     /// The span that has started the run.
     package let trace: TraceCarrier?
+    /// The ``RunJournal/token``, if the store has just created the run for this process to execute.
+    package var token: Int64?
 
     package var isParked: Bool { obstacle != nil }
 

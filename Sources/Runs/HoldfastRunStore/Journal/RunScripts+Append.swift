@@ -38,9 +38,8 @@ extension RunScripts {
               the runs below have used, and `left` what those above have left, as JSON of `RunBudget` or ''. The same
               with `'news'`: the run has been woken since, and nothing is written. `{'lost'}` this worker no longer has
               the run; `{'gap', count}` the store has lost entries of the workers. The status `running` adds a fencing
-              token, and the time of the entries if this call has written them. Tokens never stay behind the clock, so
-              they also grow if the store forgets their counter. `{'taken'}` another run has the id of the successor.
-              `{'controls', data}` the store has other switches or caps, and nothing is written.
+              token, and the time of the entries if this call has written them. `{'taken'}` another run has the id of
+              the successor. `{'controls', data}` the store has other switches or caps, and nothing is written.
             Atomic: only the run's current worker writes, the parent of an ended run is always woken, and each token is
             counted once. An event or a cancellation reaches either the run or its successor. No effect begins under
             controls that have been replaced.
@@ -58,9 +57,8 @@ extension RunScripts {
             local function reply(word, used)
               local above = known.parent ~= '' and cjson.encode(charge(known.parent, used)) or ''
               if status ~= 'running' then return { word, entries, wakes, known.below or '', above } end
-              local token = string.format('%.0f', math.max((call('GET', $runKey.runToken) or 0) + 1, tonumber(micros)))
-              call('SET', $runKey.runToken, token)
-              return { word, entries, wakes, known.below or '', above, token, owned == position and micros or '' }
+              local written = owned == position and micros or ''
+              return { word, entries, wakes, known.below or '', above, ownerToken(), written }
             end
 
             -- A cancelled run must end even if the store is full.

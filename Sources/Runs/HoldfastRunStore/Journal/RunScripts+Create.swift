@@ -35,10 +35,10 @@ extension RunScripts {
               - deadline: the seconds until the deadline of the request, or ''.
               - keepsID: 1 if the id stays in use when the record has gone, else 0.
             - Returns: `{'created'}`, with the id of an active run that it has cancelled; `{'taken', queue, job, record,
-              first entry}` the execution has the new run; `{'exists', status}` the same request has started the run
-              before; `{'other'}` the id belongs to another request; `{'busy', id}` the thread has this active run;
-              `{'orphan'}` the parent is ending; `{'limit'}` the runs above may start no more runs; `{'changed'}` the
-              run to take over has gone on; `{'used'}` a run whose record has gone had the id.
+              first entry, fencing token}` the execution has the new run; `{'exists', status}` the same request has
+              started the run before; `{'other'}` the id belongs to another request; `{'busy', id}` the thread has this
+              active run; `{'orphan'}` the parent is ending; `{'limit'}` the runs above may start no more runs;
+              `{'changed'}` the run to take over has gone on; `{'used'}` a run whose record has gone had the id.
             Atomic: two requests at the same time start one run, a thread never has two active runs, and a cancellation
             of the parent either reaches the run or refuses it. A fork starts only as its unfinished original ends.
             """,
@@ -97,7 +97,7 @@ extension RunScripts {
                   local queue, job = activate(id, taker)
                   if not taker then return { 'created' } end
                   local values = call('HMGET', run(id), \(RunRecord.names.map { "'\($0)'" }.joined(separator: ", ")))
-                  return { 'taken', queue, job, values, call('XRANGE', journal(id), '-', '+')[1] }
+                  return { 'taken', queue, job, values, call('XRANGE', journal(id), '-', '+')[1], ownerToken() }
                 end
                 move(id, 'pending', '', 'awaited', taker and \(OwnerScripts.awaitedUntil) or '')
                 if policy ~= 'queue' then

@@ -37,7 +37,8 @@ package final class Attachment: Sendable {
         guard reply.count >= 3, let queue = reply[1].text, let job = reply[2].text else {
             throw .damaged("the store gave an unknown reply")
         }
-        if reply.count == 5, let record = RunRecord(run: run, reply[3]) {
+        if reply.count == 6, var record = RunRecord(run: run, reply[3]) {
+            record.token = reply[5].text.flatMap { Int64($0) }
             opening = (record, [try RunEntry(reply[4], of: run, store.cipher)])
         } else {
             opening = nil
