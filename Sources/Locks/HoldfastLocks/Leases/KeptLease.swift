@@ -7,14 +7,18 @@ package final class KeptLease: Sendable {
     private let cluster: LockCluster
     private let renewal: OwnedTask
     private let loss: WakeUp
+    private let defersRelease: Bool
     private let holders: Mutex<(isReleased: Bool, keepers: Int)> = Mutex((false, 0))
 
     /// - Parameters:
     ///   - waiter: The caller's name, by which it gets its place in the line back when it asks again.
     ///   - makesClaims: Whether the holder announces its writes with a ``WriteClaim``, so that the grant alone changes
     ///     no version.
+    ///   - defersRelease: Whether the release may wait a millisecond for the holder's next request, with which it then
+    ///     shares a sync. That suits locks for which nobody had to wait.
     package init(
-        _ names: [LockName], on cluster: LockCluster, as waiter: String, wait: LockWait, makesClaims: Bool = true
+        _ names: [LockName], on cluster: LockCluster, as waiter: String, wait: LockWait, makesClaims: Bool = true,
+        defersRelease: Bool = false
     ) async throws(LockError) {
         // A tool cannot choose its TTL, so it must fit every cluster.
         let ttl: Duration = min(.seconds(10), cluster.descriptor?.maximumTTL ?? .seconds(10))
@@ -22,6 +26,7 @@ package final class KeptLease: Sendable {
         let (lease, loss): (Lease, WakeUp) = (try await cluster.take(request, wait: wait), WakeUp())
         let renewer: LeaseRenewer = LeaseRenewer(cluster, lease, holdAtMost: nil)
         (self.lease, self.cluster, self.loss) = (lease, cluster, loss)
+        self.defersRelease = defersRelease
         renewal = cluster.runtime.own {
             await renewer.run()
             loss.signal()
@@ -82,7 +87,12 @@ package final class KeptLease: Sendable {
         // A renewal that came after the release would restore the lock.
         await renewal.end()
         cluster.meters.released(wasHeld: lease.release())
-        cluster.submit(cluster.prepareRelease(of: lease), to: lease.holders)
+        let request = cluster.prepareRelease(of: lease)
+        if defersRelease {
+            cluster.rounds.dispatcher.sendSoon(request, for: IgnoredReplies(), to: lease.holders)
+        } else {
+            cluster.submit(request, to: lease.holders)
+        }
         cluster.notify(.released(lease))
     }
 }

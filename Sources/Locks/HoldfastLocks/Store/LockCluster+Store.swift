@@ -5,9 +5,11 @@ extension LockCluster {
     /// How long a durable call waits for missing lock nodes before its run records why, and frees its worker.
     static let outagePatience: Duration = .seconds(5)
 
+    package var hasMajority: Bool { votingNodes >= quorum.majority }
+
     /// Why this client gets no lock now, although it needs them; nil if a majority votes.
     package var obstacle: String? {
-        guard votingNodes < quorum.majority, storeAdmitter?.isWanted != false else { return nil }
+        guard !hasMajority, storeAdmitter?.isWanted != false else { return nil }
         return standings.filter { !$0.isVoting }.map { "\($0.server): \($0.reason)" }.joined(separator: "; ")
     }
 

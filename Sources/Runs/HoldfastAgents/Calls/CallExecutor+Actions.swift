@@ -65,13 +65,17 @@ extension CallExecutor {
             return await prepare(candidates, lookUps, source.orders, tasks, &group)
         case .applyControls(let attempts): return try await applyControls(attempts, source.orders)
         case .recordStarts(let attempts): for entry in startEntries(of: attempts, source.orders) { record(entry) }
-        case .commitStarts(let attempts): return try await commitStarts(attempts, source.orders) ? .done : .declined
+        case .commitStarts(let attempts):
+            return try await commitStartsAndLock(attempts, source.orders) ? .done : .declined
         case .takeBack(let attempts):
+            await releaseEarlyLocks(of: attempts)
             for context in attempts.map(\.context) {
                 record(.deferred(state.calls.place(context.index), .until(runtime.wallTime), attempt: context.attempt))
             }
         case .markWitness(let attempts):
-            if witness != nil, try await !passWitness(attempts, source.orders) { return .declined }
+            guard witness != nil, try await !passWitness(attempts, source.orders) else { break }
+            await releaseEarlyLocks(of: attempts)
+            return .declined
         case .start(let attempts):
             for attempt in attempts {
                 let index = attempt.context.index

@@ -1,6 +1,5 @@
 import HoldfastLocks
 import HoldfastRuntime
-import Synchronization
 
 extension CallExecutor {
     /// How long a run waits without a worker before it asks the lock nodes again.
@@ -10,41 +9,6 @@ extension CallExecutor {
     /// - Returns: false if none of them may begin. Each then has a result, a question, or the time of its next
     ///   attempt.
     mutating func passWitness(_ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]) async throws(RunError) -> Bool
-    {
-        guard attempts.count == 1, let tryLocks = earlyLocks(of: attempts[0], orders[attempts[0].context.index]) else {
-            return try await mark(attempts, orders)
-        }
-        // A mark and a lock do not depend on each other, so they share a round trip and a sync of the lock nodes.
-        async let taking: KeptLease? = tryLocks()
-        let (mayBegin, lease): (Bool, KeptLease?) = (try await mark(attempts, orders), await taking)
-        guard mayBegin else {
-            await host.locks.release(state.calls.place(attempts[0].context.index))
-            return false
-        }
-        attempts[0].context.access?.findings.withLock { $0.taken = lease }
-        return true
-    }
-
-    /// Takes the locks of an unchecked call from another process, if they are free. Otherwise the call waits for them
-    /// itself. Nil for other calls, and for one whose look-up may need the locks.
-    private func earlyLocks(of attempt: AgentLoop.PlannedCall, _ order: CallOrder) -> (
-        @Sendable () async -> KeptLease?
-    )? {
-        let context: ToolContext = attempt.context
-        guard witness != nil, context.access != nil, context.keptLease == nil, order.tool.effect != .pure,
-            order.tool.rules.mayOutliveAttempt, order.lookUp == nil, let cluster = order.tool.lockNodes ?? host.nodes,
-            let names = names(of: context.index, order), !names.locked.isEmpty, !names.needsCheck
-        else { return nil }
-        return { [locks = host.locks, place = state.calls.place(context.index)] in
-            try? await locks.acquire(names.locked, for: place) { () async throws(LockError) -> KeptLease in
-                try await KeptLease(
-                    names.locked.sorted(), on: cluster, as: context.idempotencyKey, wait: .none, makesClaims: false)
-            }
-        }
-    }
-
-    private mutating func mark(_ attempts: [AgentLoop.PlannedCall], _ orders: [CallOrder]) async throws(RunError)
-        -> Bool
     {
         let effects: [AgentLoop.PlannedCall] = attempts.filter { $0.tool.effect != .pure }
         let (run, began, store): (String, WallTime?, RunStore) = (run, journal.began, store)

@@ -6,7 +6,7 @@ import HoldfastRuntime
 /// |---|---|---|
 /// | a pure step | none | none, because the result goes with the next write |
 /// | with an effect | journal, witness | none |
-/// | with a free `lock`, from Python | journal, then witness and lock together | none |
+/// | with a free `lock`, from Python | journal and lock together, witness | none |
 /// | with `writes` | lock, claim, journal, witness | journal |
 ///
 /// The journal must precede the witness, or a crash between them would look like a store that has lost a write. It must
