@@ -219,6 +219,7 @@ public struct AgentRuns: Sendable {
             return begun
         case ("created", let replaced):
             if reply.array?.count == 2 { Audit.record(.cancel, run: replaced, by: by, ["replaced_by": id]) }
+            await store.noteChangeForIndex()
             return Begun(id: id, isNew: true, execution: execution)
         case ("exists", _):
             // Credentials expire, so the same request may bring newer ones.

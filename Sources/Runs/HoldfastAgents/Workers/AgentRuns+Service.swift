@@ -118,6 +118,7 @@ extension AgentRuns.Service {
         }
         if exit == .interrupted { throw HandBack() }
         if exit != .waiting { journals.remove(run) }
+        await store.noteChangeForIndex()
         return exit
     }
 

@@ -167,6 +167,18 @@ extension RunStore {
         return wasBehind
     }
 
+    /// Counts a change of a run, and now and then lets the index catch up. So the first list has little left to do, even
+    /// if nobody has looked for weeks. One call of the script covers more than so many changes.
+    package func noteChangeForIndex() async {
+        struct Changes { var count: Int = 0 }
+        let isDue = client.storage.change(Changes()) { changes in
+            changes.count += 1
+            return changes.count.isMultiple(of: 50)
+        }
+        // A failure shows in the next list that needs the index.
+        if isDue { _ = try? await call(RunIndexScript.update, []) }
+    }
+
     func indexKey(_ name: String) -> RedisArgument { RedisArgument(key(.index, name)) }
 
     /// Sends commands that change nothing, in one round trip.

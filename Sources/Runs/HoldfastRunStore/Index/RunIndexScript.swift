@@ -4,9 +4,9 @@ import HoldfastValues
 
 /// The index by which runs are found and counted.
 ///
-/// Workers do not write it. It follows the sets `P:hf:runs:STATUS`, which are sorted by the time of the last change,
-/// from where it stopped before. So a run costs its worker nothing more, and the index also has the runs that older
-/// versions store.
+/// The scripts that change a run do not write it. It follows the sets `P:hf:runs:STATUS`, which are sorted by the time
+/// of the last change, from where it stopped before. So a short run is indexed once, and not for each of its statuses.
+/// Readers bring it up to date, and so does each process that has changed many runs.
 ///
 /// | key | content |
 /// |---|---|
