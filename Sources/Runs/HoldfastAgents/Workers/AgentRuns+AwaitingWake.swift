@@ -45,33 +45,27 @@ extension AgentRuns {
             let runtime: any Runtime = client.runtime
             var pause: Duration = .milliseconds(2)
             var nextLook: Instant = runtime.now
-            var looks: Int = 0
-            var lastSweep: Int = 0
+            var pausesSinceSweep: Int = 0
             var children: Int = 0
             var entries: Int?
             while !isStopping() {
-                // Nobody tells a run what happens to its children.
-                if news.take() || children > 0 || runtime.now >= nextLook {
+                if news.take() || runtime.now >= nextLook {
                     guard let record = try? await store.record(of: run), record.status == .waiting else { break }
                     // Between two looks, a worker may have taken the run as far as its next wait.
-                    if exchange(&entries, with: record.entries) != record.entries {
-                        if (try? await waitsForPerson(run)) == true { break }
-                        children = (try? await store.childCount(of: run)) ?? 1
-                    }
+                    let hasChanged = exchange(&entries, with: record.entries) != record.entries
+                    if hasChanged { children = (try? await store.childCount(of: run)) ?? 1 }
+                    if hasChanged || children > 0, (try? await waitsForPerson(run)) == true { break }
                     nextLook = runtime.now.advanced(by: Self.lookInterval)
-                    looks += 1
                 }
                 if condition() { return true }
-                if children > 0, looks % 10 == 0 {
-                    if (try? await waitsForPerson(run)) == true { break }
-                    // A child that this caller has executed has no worker that would end it after a cancellation.
-                    // The more children there are, the more looks share the cost of checking all of them.
-                    if looks - lastSweep >= children {
-                        lastSweep = looks
-                        let tree: Set<String> = (try? await store.tree(of: run)) ?? []
-                        for child in tree where child != run { await endIfUnattended(child) }
-                    }
+                // A child that this caller has executed has no worker that would end it after a cancellation.
+                // The more children there are, the more pauses share the cost of checking all of them.
+                if children > 0, pausesSinceSweep >= max(children, 25) {
+                    let tree: Set<String> = (try? await store.tree(of: run)) ?? []
+                    for child in tree where child != run { await endIfUnattended(child) }
+                    pausesSinceSweep = 0
                 }
+                pausesSinceSweep += 1
                 await news.wakeUp.wait(until: runtime.now.advanced(by: pause), runtime)
                 try Task.checkCancellation()
                 // Most children are short, so the first looks are close together.

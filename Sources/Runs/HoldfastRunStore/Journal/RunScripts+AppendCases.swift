@@ -31,6 +31,12 @@ extension RunScripts {
               call('HSET', run(id), $runFamily.ask .. place, 'open', $runFamily.asked .. place, int(entries))
               call('ZADD', $runKey.approvals, int(MS), id .. ':' .. place)
               report(id, entries, 'asked', data, mark.label)
+              -- A caller that waits for a run above this one now needs a person too.
+              local above, told = known.parent, {}
+              while not told[above] and live(above) do
+                tell(above)
+                told[above], above = true, field(run(above), $run.parent)
+              end
             elseif mark.closesQuestion then
               call('HSET', run(id), $runFamily.ask .. mark.closesQuestion, 'closed')
               call('ZREM', $runKey.approvals, id .. ':' .. mark.closesQuestion)
