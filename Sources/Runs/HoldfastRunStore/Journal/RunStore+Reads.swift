@@ -87,7 +87,8 @@ extension RunStore {
         }
         let author: Author = call.map { table.author(of: $0) } ?? .root
         let answer: String = call.map { table.answer(of: $0, nil) } ?? "\(table.steps.count)"
-        var passed: ReadSet = (call.map { table.basis(of: $0, for: names) } ?? table.reads).restricted(to: names, author)
+        var passed: ReadSet = (call.map { table.basis(of: $0, for: names) } ?? table.reads).restricted(
+            to: names, author)
         let unread: [String] = names.filter {
             $0 == ReadSet.tagKey || passed.reads(of: $0, by: author, before: answer).isEmpty
         }
