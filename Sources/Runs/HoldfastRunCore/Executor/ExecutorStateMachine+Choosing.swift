@@ -72,7 +72,13 @@ extension ExecutorStateMachine {
 
     mutating func continueChoice(_ choice: consuming Choice, _ calls: CallTable, _ facts: Facts) -> Action {
         while !schedule.isFull || agenda.first != .max, let index = choice.remaining.popFirst() {
-            if calls[index].outcome != nil || schedule.isFull && index < agenda.first { continue }
+            if schedule.isFull, index < agenda.first {
+                // The new calls are at the end, behind thousands that only wait for room.
+                let new = choice.remaining.reversed().prefix { [first = agenda.first] in $0 >= first }
+                choice.remaining = choice.remaining.suffix(new.count)
+                continue
+            }
+            if calls[index].outcome != nil { continue }
             guard let call = active[index], call.isRunning else {
                 return enter(.advancing(index, choice), .advance(index))
             }
