@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from support import PATIENCE, eventually, state, store
+from support import PATIENCE, eventually, holdfast, state, store
 
 HOUR = "3600"
 
@@ -61,3 +61,15 @@ def test_a_look_up_and_an_undo_wait_for_the_whole_lease(hanging, launch, client,
     client.wait(name, timeout=PATIENCE)
     (line,) = effects.lines("at ")
     assert float(line.split()[1]) >= end - 0.01
+
+
+def test_a_pool_goes_on_long_before_the_lease_ends(launch, tmp_path, name):
+    once = f"mkdir {tmp_path}/seen && exec sleep {PATIENCE}; touch {tmp_path}/again"
+    holdfast("enqueue", name, "--", "sh", "-c", once)
+    pool = launch(os.environ["HOLDFAST_PROGRAM"], "pool", name, "--workers", "1", "--allow-commands", "--lease", "1h")
+    eventually((tmp_path / "seen").exists)
+    (worker,) = " ".join(path.read_text() for path in Path(f"/proc/{pool.pid}/task").glob("*/children")).split()
+    os.kill(int(worker), signal.SIGKILL)
+    eventually((tmp_path / "again").exists)
+    pool.terminate()
+    assert pool.wait(PATIENCE) == 0
