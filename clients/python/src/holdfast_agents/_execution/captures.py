@@ -17,6 +17,7 @@ import types
 from collections.abc import Mapping
 from typing import Any
 
+from .._values.columns import table_of
 from .._values.encoding import COLLECTIONS, PLAIN, SCALARS, TEXTUAL, is_model, to_json
 
 _NAMING: tuple[str, ...] = ("id", "uuid", "name")
@@ -33,7 +34,10 @@ def is_json(value: Any) -> bool:
     if isinstance(value, dict):
         return SCALARS.issuperset(map(type, value)) and is_json([*value.values()])
     if isinstance(value, COLLECTIONS):
-        return SCALARS.issuperset(map(type, value)) or all(map(is_json, value))
+        if SCALARS.issuperset(map(type, value)):
+            return True
+        table = table_of(list(value))
+        return all(map(is_json, table.columns if table is not None and table.kind in (dict, list, tuple) else value))
     return value is None or isinstance(value, (str, int, float, enum.Enum, *TEXTUAL))
 
 
@@ -245,6 +249,8 @@ def _is_slot(member: Any) -> bool:
 def _is_default(field: Any, value: Any) -> bool:
     # Other factories read a clock or draw a number.
     factory = field.default_factory
-    is_constant = factory in (dict, *COLLECTIONS) or dataclasses.is_dataclass(factory) or is_model(factory)
+    is_constant = isinstance(factory, type) and (
+        factory in (dict, *COLLECTIONS) or dataclasses.is_dataclass(factory) or is_model(factory)
+    )
     default = factory() if is_constant else field.default
     return type(default) is type(value) and (default is value or (default == value) is True)

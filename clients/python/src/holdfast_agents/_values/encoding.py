@@ -21,6 +21,7 @@ from typing import Annotated, Any, Literal, TypeVar, Union
 from uuid import UUID
 
 from ..errors import NotStorable
+from .columns import FEWEST_ROWS, Column, Lists, Records, layouts, only_type, representatives, table_of
 
 T = TypeVar("T")
 
@@ -39,27 +40,30 @@ class Mismatch(ValueError):
     """A value does not fit its type hint."""
 
 
-Place = str | tuple[Any, str, Any]
-"""The name of a value, or a place within one: its parent, a format and a key. Only a message needs it as a text."""
-Writer = Callable[[Any], Any]
+Place = str | tuple[Any, str, Any] | Callable[[], Any]
+"""The name of a value, or a place within one: its parent, a format and a key, or a function that returns those.
+
+Only a message needs it as a text.
+"""
+Writer = Callable[[Column], list[Any]]
 
 
 def spelled(place: Place) -> str:
     parts: list[str] = []
     while not isinstance(place, str):
-        place, form, key = place
+        place, form, key = place() if callable(place) else place
         parts.append(form.format(key))
     return place + "".join(reversed(parts))
 
 
-def dumped(model: Any) -> Any:
-    return model.model_dump(mode="json", by_alias=True)
+def dumped(models: Column) -> list[Any]:
+    return [model.model_dump(mode="json", by_alias=True) for model in models]
 
 
 def to_json(value: Any, what: Place, *, lenient: bool = False, dump: Writer = dumped) -> Any:
     """Return the value as JSON. With `lenient`, a value without such a form becomes the name of its type.
 
-    `dump` writes the Pydantic models in it.
+    `dump` writes the Pydantic models in it, and gets those of one class at a time.
     """
     return _json(value, what, lenient, dump, 0)
 
@@ -72,14 +76,55 @@ def _json(value: Any, what: Place, lenient: bool, dump: Writer, depth: int) -> A
         return value
     if depth > _DEEPEST:
         raise NotStorable(f"{spelled(what)[:80]}… contains itself, or has more than {_DEEPEST} levels")
-    if kind is list:
+    if kind is list and len(value) < FEWEST_ROWS:
         return [_json(item, (what, "[{}]", index), lenient, dump, depth + 1) for index, item in enumerate(value)]
+    if kind is list:
+        return _json_column(value, lambda index: (what, "[{}]", index), lenient, dump, depth + 1)
     if kind is not dict:
         return _converted(value, what, lenient, dump, depth)
     for key in value:
         if type(key) is not str or not key.isascii():
             return _converted(value, what, lenient, dump, depth)
     return {key: _json(item, (what, "[{!r}]", key), lenient, dump, depth + 1) for key, item in value.items()}
+
+
+def _json_column(values: Column, place: Callable[[int], Place], lenient: bool, dump: Writer, depth: int) -> list[Any]:
+    """`_json` of each value. `place` gives the place of an index."""
+    if len(values) >= FEWEST_ROWS and depth <= _DEEPEST:
+        if _are_json_scalars(values):
+            return list(values)
+        if is_model(only_type(values)) and not isinstance(values[0], (Mapping, *COLLECTIONS)):
+            return _json_column(dump(values), place, lenient, dump, depth + 1)
+        if (table := table_of(values)) is not None and _keeps_names(table, functools.partial(place, 0), lenient):
+            return table.joined(
+                [
+                    _json_column(column, functools.partial(_cell_place, place, table, number), lenient, dump, depth + 1)
+                    for number, column in enumerate(table.columns)
+                ]
+            )
+    return [_json(value, functools.partial(place, index), lenient, dump, depth) for index, value in enumerate(values)]
+
+
+def _cell_place(place: Callable[[int], Place], table: Records | Lists, column: int, index: int) -> Place:
+    row, form, key = table.locate(column, index)
+    return place(row), form, key
+
+
+def _keeps_names(table: Records | Lists, what: Place, lenient: bool) -> bool:
+    return isinstance(table, Lists) or list(to_json(dict.fromkeys(table.names), what, lenient=lenient)) == table.names
+
+
+def _are_json_scalars(values: Column) -> bool:
+    kinds = set(map(type, values))
+    if not kinds <= SCALARS:
+        return False
+
+    def of(kind: type) -> Column:
+        return () if kind not in kinds else values if len(kinds) == 1 else [one for one in values if type(one) is kind]
+
+    integers = of(int)
+    has_64_bits = min(integers, default=0) >= -(2**63) and max(integers, default=0) < 2**63
+    return has_64_bits and all(map(math.isfinite, of(float))) and _is_unicode("".join(of(str)))
 
 
 def _converted(value: Any, what: Place, lenient: bool, dump: Writer, depth: int) -> Any:
@@ -106,7 +151,7 @@ def _converted(value: Any, what: Place, lenient: bool, dump: Writer, depth: int)
     if isinstance(value, (set, frozenset)):
         return sorted((part(item) for item in value), key=repr)
     if is_model(type(value)):
-        return part(dump(value))
+        return part(dump([value])[0])
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         return {field.name: part(getattr(value, field.name), ".{}", field.name) for field in dataclasses.fields(value)}
     if isinstance(value, TIMES):
@@ -311,18 +356,42 @@ def pydantic_adapter(hint: Any) -> Any:
 
 def _validated(hint: Any, value: Any, what: str) -> Any:
     adapter = pydantic_adapter(hint)
+    built = _validated_by(adapter, value, what)
+    _refuse_time_from_number(adapter, built, value, what)
+    return built
+
+
+def models_from_json(kind: Any, values: Column, what: str) -> list[Any]:
+    """`from_json` of each value, for one class of models. Pydantic reads them in one call."""
+    if len(values) < FEWEST_ROWS:
+        return [_validated(kind, value, what) for value in values]
+    models: list[Any] = _validated_by(pydantic_adapter(_list_of(kind)), values, what)
+    for index in representatives(layouts(values)).values():
+        _refuse_time_from_number(pydantic_adapter(kind), models[index], values[index], what)
+    return models
+
+
+@functools.lru_cache(1000)
+def _list_of(kind: Any) -> Any:
+    """`pydantic_adapter` knows a hint by its id."""
+    return list[kind]
+
+
+def _validated_by(adapter: Any, value: Any, what: str) -> Any:
     # Strict models read their own JSON only as a text. Before 2.11, Pydantic reads no field by name beside its alias.
     options = {"by_name": True} if "by_name" in signature_of(adapter.validate_json).parameters else {}
     try:
-        built = adapter.validate_json(json.dumps(value), **options)
+        return adapter.validate_json(json.dumps(value), **options)
     except ValueError as error:
         raise Mismatch(f"{what}: {error}") from None
+
+
+def _refuse_time_from_number(adapter: Any, built: Any, value: Any, what: str) -> None:
     # A model that writes its times as numbers means Unix time.
     if _has_time_from_number(built, value) and not _has_time_from_number(
         built, adapter.dump_python(built, mode="json", by_alias=True)
     ):
         raise Mismatch(f"{what} has a number for a time, which Swift counts from 2001: send it as a text in ISO 8601")
-    return built
 
 
 def _has_time_from_number(built: Any, value: Any) -> bool:

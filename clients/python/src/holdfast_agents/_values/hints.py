@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import dataclasses
 import functools
+import itertools
 import sys
 import typing
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Annotated, Any, Literal, TypeVar
 
+from .columns import Column, attribute
 from .encoding import COLLECTIONS, PLAIN, UNIONS, aliased, hints, is_named_tuple, is_record, needs_pydantic
 
 T = TypeVar("T")
 Classes = frozenset[type]
-Test = Callable[[Any], bool]
+Test = Callable[[Column], bool]
+"""Whether all these values fit a hint."""
 
 
 def _by_hint(read: Callable[[Any], T]) -> Callable[[Any], T]:
@@ -76,7 +79,12 @@ def allows(classes: Classes, kind: type) -> bool:
 
 def fits(hint: Any, value: Any) -> bool:
     """Whether the value is of the hinted type already, so that the hint asks for no conversion."""
-    return _test(hint)(value)
+    return _test(hint)([value])
+
+
+def _all_fit(hint: Any, values: Column) -> bool:
+    """A hint may contain itself, so its parts are read only when there are values for them."""
+    return not values or _test(hint)(values)
 
 
 @_by_hint
@@ -85,39 +93,67 @@ def _test(hint: Any) -> Test:
     origin, parts = typing.get_origin(hint) or hint, typing.get_args(hint)
     if origin is Annotated:
         is_validated = needs_pydantic(hint)
-        return lambda value: not (is_validated and type(value) in PLAIN) and fits(parts[0], value)
+        return lambda values: (not is_validated or PLAIN.isdisjoint(map(type, values))) and _all_fit(parts[0], values)
     if origin in UNIONS:
-        return lambda value: any(fits(part, value) for part in parts)
+        return lambda values: _fit_union(parts, values)
     if origin is Literal:
-        return lambda value: value in parts
+        return lambda values: all(value in parts for value in values)
     if hint is Any or not _has_instances(origin):
-        return lambda value: not is_record(origin) or isinstance(value, dict) and _members_fit(origin, value)
+        if not is_record(origin):
+            return lambda _: True
+        return lambda values: _are(dict, values) and _members_fit(origin, values)
     if dataclasses.is_dataclass(origin):
-        names = [field.name for field in dataclasses.fields(origin)]
         kind: Any = origin
-        return lambda value: isinstance(value, kind) and _members_fit(kind, {one: getattr(value, one) for one in names})
+        return lambda values: _are(kind, values) and _fields_fit(kind, values)
     if not parts:
-        kinds = (int, float) if origin is float else origin
-        return lambda value: isinstance(value, kinds)
+        return functools.partial(_are, (int, float) if origin is float else origin)
     if issubclass(origin, Mapping) and len(parts) == 2:
-        keys, items = _all(parts[0]), _all(parts[1])
-        return lambda value: isinstance(value, origin) and keys(value) and items(value.values())
+        return lambda values: (
+            _are(origin, values)
+            and _items_fit(parts[0], values)
+            and _items_fit(parts[1], (value.values() for value in values))
+        )
     if origin is tuple and parts[-1] is not ...:
-        return lambda value: isinstance(value, tuple) and len(parts) == len(value) and all(map(fits, parts, value))
-    each = _all(parts[0])
-    return lambda value: isinstance(value, origin) and (not isinstance(value, COLLECTIONS) or each(value))
+        return lambda values: (
+            _are(tuple, values)
+            and set(map(len, values)) == {len(parts)}
+            and all(map(_all_fit, parts, zip(*values, strict=True)))
+        )
+    return lambda values: (
+        _are(origin, values) and _items_fit(parts[0], (value for value in values if isinstance(value, COLLECTIONS)))
+    )
 
 
-def _all(hint: Any) -> Test:
-    if hint is Any:
-        return lambda _: True
-    exact = {hint} if isinstance(hint, type) and hint in PLAIN else set()
-    return lambda values: exact.issuperset(map(type, values)) or all(map(_test(hint), values))
+def _are(kinds: Any, values: Column) -> bool:
+    return all(map(isinstance, values, itertools.repeat(kinds)))
 
 
-def _members_fit(kind: Any, members: dict[str, Any]) -> bool:
+def _items_fit(hint: Any, collections: Iterable[Iterable[Any]]) -> bool:
+    return hint is Any or _all_fit(hint, list(itertools.chain.from_iterable(collections)))
+
+
+def _fit_union(parts: tuple[Any, ...], values: Column) -> bool:
+    """Values of one type mostly fit the same part."""
+    by_type: dict[type, list[Any]] = {}
+    for value in values:
+        by_type.setdefault(type(value), []).append(value)
+    return all(
+        any(_all_fit(part, alike) for part in parts)
+        or len(alike) > 1
+        and all(any(fits(part, value) for part in parts) for value in alike)
+        for alike in by_type.values()
+    )
+
+
+def _fields_fit(kind: Any, values: Column) -> bool:
     known = _field_hints(kind)
-    return all(fits(known.get(name, Any), item) for name, item in members.items())
+    names = (field.name for field in dataclasses.fields(kind))
+    return all(_all_fit(known.get(name, Any), attribute(values, name)) for name in names)
+
+
+def _members_fit(kind: Any, values: Column) -> bool:
+    known = _field_hints(kind).items()
+    return all(_all_fit(hint, [value[name] for value in values if name in value]) for name, hint in known)
 
 
 _field_hints = _by_hint(hints)

@@ -4,25 +4,36 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import enum
 import functools
 import logging
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from .columns import FEWEST_ROWS, Column, attribute, only_type, table_of
 from .encoding import (
     PLAIN,
+    SCALARS,
+    TEXTUAL,
     TIMES,
     Mismatch,
     Place,
     dumped,
-    from_json,
     is_model,
     is_unvalidated,
     model_members,
+    models_from_json,
     spelled,
     to_json,
 )
 from .hints import generic_parts
+
+_MODEL_MEMBERS: tuple[str, ...] = ("__dict__", "__pydantic_extra__")
+_DUMP_OPTIONS: tuple[dict[str, bool], ...] = (
+    {"by_alias": True},
+    {"by_alias": True, "round_trip": True},
+    {"by_alias": False, "round_trip": True},
+)
 
 
 def check(value: Any, back: Any, what: str, *, warns: bool = True) -> None:
@@ -49,20 +60,19 @@ def _warn(what: str, kind: str, plain: str) -> None:
     logging.getLogger("holdfast_agents").warning(message, what, kind, plain)
 
 
-def readably_dumped(model: Any) -> Any:
-    """Write a model in a form from which Pydantic reads an equal one, if there is such a form."""
-    if is_unvalidated(type(model)):
-        return model_members(model)
-    for options in (
-        {"by_alias": True},
-        {"by_alias": True, "round_trip": True},
-        {"by_alias": False, "round_trip": True},
-    ):
-        data = model.model_dump(mode="json", **options)
+def readably_dumped(models: Column) -> list[Any]:
+    """Write models of one class, each in the first form from which Pydantic reads an equal one, if there is any."""
+    kind = type(models[0])
+    if is_unvalidated(kind):
+        return list(map(model_members, models))
+    for options in _DUMP_OPTIONS:
+        data = [model.model_dump(mode="json", **options) for model in models]
         with contextlib.suppress(Mismatch):
-            check(model, from_json(type(model), data, ""), "", warns=False)
+            check(models, models_from_json(kind, data, ""), "", warns=False)
             return data
-    return dumped(model)
+        if len(models) > 1:
+            return [readably_dumped([model])[0] for model in models]
+    return dumped(models)
 
 
 def _differences(value: Any, back: Any, place: Place) -> Iterator[tuple[Place, type, type, bool]]:
@@ -86,6 +96,8 @@ def _differences(value: Any, back: Any, place: Place) -> Iterator[tuple[Place, t
     elif isinstance(value, (list, tuple)) and isinstance(back, (list, tuple)) and len(value) == len(back):
         if isinstance(value, tuple) and isinstance(back, list):
             yield place, kind, list, True
+        if len(value) >= FEWEST_ROWS and _are_same(value, back):
+            return
         for index, (item, other) in enumerate(zip(value, back, strict=True)):
             yield from _differences(item, other, (place, "[{}]", index))
     elif kind in PLAIN and type(back) not in (kind, type(...)):
@@ -97,6 +109,27 @@ def _differences(value: Any, back: Any, place: Place) -> Iterator[tuple[Place, t
     elif value != back and not (kind is type(back) and value != value):
         is_plain = type(back) in PLAIN and kind not in PLAIN
         yield place, kind, type(back), is_plain and to_json(value, place, lenient=True, dump=readably_dumped) == back
+
+
+def _are_same(values: Column, others: Column) -> bool:
+    """Whether it is certain that `_differences` finds nothing between any two of these."""
+    types = list(map(type, values))
+    if types != list(map(type, others)):
+        return False
+    kinds = set(types)
+    if all(kind in SCALARS or issubclass(kind, (enum.Enum, *TEXTUAL)) for kind in kinds):
+        has_times = any(issubclass(kind, TIMES) for kind in kinds)
+        return _with_times_as_texts(values) == _with_times_as_texts(others) if has_times else [*values] == [*others]
+    if is_model(only_type(values)):
+        return all(_are_same(attribute(values, name), attribute(others, name)) for name in _MODEL_MEMBERS)
+    table, other = table_of(values), table_of(others)
+    if table is None or other is None:
+        return False
+    return table == other and all(map(_are_same, table.columns, other.columns))
+
+
+def _with_times_as_texts(values: Column) -> list[Any]:
+    return [value.isoformat() if isinstance(value, TIMES) else value for value in values]
 
 
 def _as_key(key: Any) -> str:

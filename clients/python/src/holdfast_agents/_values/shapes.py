@@ -19,7 +19,9 @@ from __future__ import annotations
 import dataclasses
 import enum
 import functools
+import itertools
 import math
+import operator
 import re
 import zoneinfo
 from collections import Counter, OrderedDict
@@ -27,6 +29,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from . import generics
+from .columns import FEWEST_ROWS, Column, Records, layouts, only_type, representatives, table_of
 from .encoding import (
     COLLECTIONS,
     TEXTUAL,
@@ -36,6 +39,7 @@ from .encoding import (
     is_named_tuple,
     is_unvalidated,
     model_members,
+    models_from_json,
     to_json,
 )
 from .hints import Classes, allows, class_name, classes_in, find_class, generic_parts
@@ -44,6 +48,7 @@ from .round_trip import readably_dumped
 Shape = dict[str, Any] | None
 _SHAPELESS: frozenset[type] = frozenset({type(None), bool, int, str})
 _TEXT: frozenset[type] = frozenset({str})
+_ROW_MEMBERS: frozenset[str] = frozenset({"order", "items", "each"})
 _OPEN: re.Pattern[str] = re.compile(r"\[(~\w+|NoneType|TypeVar)\]$")
 _CONTAINERS: tuple[type, ...] = (tuple, set, frozenset, OrderedDict, Counter)
 
@@ -107,8 +112,17 @@ class ShapeWriter:
     def _items(self, values: Any, data: Any, classes: Classes) -> dict[str, Any]:
         if _SHAPELESS.issuperset(map(type, values)):
             return {}
-        shapes = [self.shape(value, item, classes) for value, item in zip(values, data, strict=True)]
+        shapes = self._shapes(values, data, classes)
         return _present(each=shapes[0]) if shapes.count(shapes[0]) == len(shapes) else {"items": shapes}
+
+    def _shapes(self, values: Column, data: Column, classes: Classes) -> list[Shape]:
+        if len(values) < FEWEST_ROWS:
+            return [self.shape(value, item, classes) for value, item in zip(values, data, strict=True)]
+        kind = only_type(values)
+        # The shape of a model is that of its JSON.
+        keys = layouts(data if is_model(kind) and not is_unvalidated(kind) else values)
+        shapes = {key: self.shape(values[index], data[index], classes) for key, index in representatives(keys).items()}
+        return list(map(shapes.__getitem__, keys))
 
     def _members(self, value: Mapping[Any, Any], data: dict[str, Any], classes: Classes) -> dict[str, Any]:
         parts: dict[str, Any] = {}
@@ -147,13 +161,49 @@ def rebuilt(data: Any, shape: Shape, classes: Classes) -> Any:
         return math.copysign(data, shape["float"])
     if "class" not in shape:
         return _parts(data, shape, classes)
-    name = shape["class"]
+    return _instances([data], [shape], classes)[0]
+
+
+def _rebuilt_items(items: Column, shapes: Column, classes: Classes) -> Column:
+    if not any(shapes):
+        return items
+    if len(items) >= FEWEST_ROWS and all(shapes):
+        if "class" in shapes[0] and _agree(shapes, "class") and _agree(shapes, "generic"):
+            return _instances(items, shapes, classes)
+        are_plain = _ROW_MEMBERS.issuperset(itertools.chain.from_iterable(shapes))
+        if are_plain and _agree(shapes, "order") and isinstance(table := table_of(items), Records):
+            return _rows(table, shapes, classes)
+    return [rebuilt(item, shape, classes) if shape else item for item, shape in zip(items, shapes, strict=True)]
+
+
+def _agree(shapes: Column, member: str) -> bool:
+    return operator.countOf(map(dict.get, shapes, itertools.repeat(member)), shapes[0].get(member)) == len(shapes)
+
+
+def _rows(table: Records, shapes: Column, classes: Classes) -> Column:
+    """`_parts` of dictionaries whose keys have one order."""
+    names = sorted(table.names)
+    columns = dict(zip(table.names, table.columns, strict=True))
+    parts = [shape.get("items") or [shape.get("each")] * len(names) for shape in shapes]
+    for name, column in zip(names, zip(*parts, strict=True), strict=True):
+        columns[name] = _rebuilt_items(columns[name], column, classes)
+    ordered = [names[index] for index in shapes[0].get("order", range(len(names)))]
+    return Records(dict, ordered, []).joined([columns[name] for name in ordered])
+
+
+def _instances(items: Column, shapes: Column, classes: Classes) -> list[Any]:
+    """All shapes name the same class."""
     try:
-        return _instance(_class(shape, classes), data, shape, classes)
+        kind = _class(shapes[0], classes)
+        if is_model(kind) and "unset" not in shapes[0]:
+            return _models(kind, items, shapes, classes)
+        if not (is_model(kind) or issubclass(kind, enum.Enum)) and dataclasses.is_dataclass(kind):
+            return _dataclasses(kind, items, shapes, classes | classes_in(kind))
+        return [_instance(kind, item, shape, classes) for item, shape in zip(items, shapes, strict=True)]
     except Mismatch:
         raise
     except Exception as error:  # The class may run any code.
-        raise Mismatch(f"{name.partition(':')[2]} does not accept it: {error!r}") from None
+        raise Mismatch(f"{shapes[0]['class'].partition(':')[2]} does not accept it: {error!r}") from None
 
 
 def _class(shape: dict[str, Any], classes: Classes) -> Any:
@@ -168,17 +218,8 @@ def _class(shape: dict[str, Any], classes: Classes) -> Any:
 def _instance(kind: Any, data: Any, shape: dict[str, Any], classes: Classes) -> Any:
     if issubclass(kind, enum.Enum):
         return kind(rebuilt(data, shape.get("value"), classes_in(object)))
-    if is_model(kind) and "unset" in shape:
-        return _unvalidated(kind, data, shape)
     if is_model(kind):
-        model = from_json(kind, rebuilt(data, shape.get("value"), classes), kind.__qualname__)
-        if isinstance(data, dict) and (unset := kind.model_fields.keys() - model.model_fields_set):
-            known = {*kind.model_fields, *model.model_dump(by_alias=True)}
-            _refuse_renaming(kind, data.keys() - known, unset)
-        return model
-    if dataclasses.is_dataclass(kind):
-        shapes, classes = shape.get("fields", {}), classes | classes_in(kind)
-        return _dataclass(kind, data, shapes, classes)
+        return _unvalidated(kind, data, shape)
     if issubclass(kind, TEXTUAL):
         value = from_json(kind, data, kind.__qualname__)
         if "zone" in shape:
@@ -203,15 +244,35 @@ def _unvalidated(kind: Any, data: dict[str, Any], shape: dict[str, Any]) -> Any:
     return model
 
 
-def _dataclass(kind: Any, data: dict[str, Any], shapes: dict[str, Shape], classes: Classes) -> Any:
+def _models(kind: Any, items: Column, shapes: Column, classes: Classes) -> list[Any]:
+    values = _rebuilt_items(items, [shape.get("value") for shape in shapes], classes)
+    models = models_from_json(kind, values, kind.__qualname__)
+    fields = set(kind.model_fields)
+    for data, model in zip(items, models, strict=True):
+        if isinstance(data, dict) and (unset := fields - model.model_fields_set):
+            _refuse_renaming(kind, data.keys() - fields - model.model_dump(by_alias=True).keys(), unset)
+    return models
+
+
+def _dataclasses(kind: Any, items: Column, shapes: Column, classes: Classes) -> list[Any]:
     fields = {field.name: field for field in dataclasses.fields(kind)}
-    _refuse_renaming(kind, data.keys() - fields.keys(), fields.keys() - data.keys())
-    values = {name: rebuilt(item, shapes.get(name), classes) for name, item in data.items() if name in fields}
-    instance = kind(**{name: item for name, item in values.items() if fields[name].init})
-    # `__post_init__` has changed these values once already.
-    for name, item in values.items():
-        object.__setattr__(instance, name, item)
-    return instance
+    computed = {name for name, field in fields.items() if not field.init}
+    instances: list[Any] = []
+    for data, shape in zip(items, shapes, strict=True):
+        if data.keys() == fields.keys():
+            values = dict(data)
+        else:
+            _refuse_renaming(kind, data.keys() - fields.keys(), fields.keys() - data.keys())
+            values = {name: item for name, item in data.items() if name in fields}
+        for name, part in shape.get("fields", {}).items():
+            if name in values:
+                values[name] = rebuilt(values[name], part, classes)
+        given = {name: item for name, item in values.items() if name not in computed} if computed else values
+        instances.append(instance := kind(**given))
+        # `__post_init__` has changed these values once already.
+        for name, item in values.items():
+            object.__setattr__(instance, name, item)
+    return instances
 
 
 def _refuse_renaming(kind: type, gone: set[str], new: set[str]) -> None:
@@ -225,10 +286,8 @@ def _parts(data: Any, shape: dict[str, Any], classes: Classes) -> Any:
     if names is not None and len(shape) == 1 and "order" in shape:
         return {names[index]: data[names[index]] for index in shape["order"]}
     items = data if names is None else [data[name] for name in names]
-    if "each" in shape:
-        items = [rebuilt(item, shape["each"], classes) for item in items]
-    elif "items" in shape:
-        items = [rebuilt(item, part, classes) for item, part in zip(items, shape["items"], strict=True)]
+    if "each" in shape or "items" in shape:
+        items = _rebuilt_items(items, shape.get("items") or [shape["each"]] * len(items), classes)
     if names is None:
         return items
     if "keys" in shape:
