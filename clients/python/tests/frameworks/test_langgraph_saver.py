@@ -19,6 +19,7 @@ from langgraph.types import Send
 
 import holdfast_agents as hf
 from holdfast_agents.langgraph import HoldfastSaver
+from holdfast_agents.langgraph._batches import Batch
 from holdfast_agents.langgraph._saver import Writer, current_writer
 
 pytestmark = pytest.mark.usefixtures("cluster")
@@ -75,7 +76,8 @@ def unpacked(saver, thread):
 
 @contextmanager
 def writing(thread, token=1):
-    reset = current_writer.set(Writer(thread, token, {}, {}, mask=lambda text: text.replace(SECRET, "[secret]")))
+    batch = Batch(HoldfastSaver().thread_map(thread), token)
+    reset = current_writer.set(Writer(thread, batch, {}, {}, mask=lambda text: text.replace(SECRET, "[secret]")))
     try:
         yield
     finally:

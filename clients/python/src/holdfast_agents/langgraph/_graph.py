@@ -273,6 +273,8 @@ class DurableGraph(CompiledFacade):
 
             def execute(input: Any, config: RunnableConfig | None, invocation: Invocation | None = None) -> None:
                 last.clear()
+                if invocation is not None:
+                    invocation.is_read_in_chunks = True
                 clean = self._cleaning(config, invocation, options)
                 with closing(cast(Any, self._graph.stream(input, config, **options))) as chunks:
                     for chunk in chain.from_iterable(map(clean, chunks)):
@@ -348,6 +350,8 @@ class DurableGraph(CompiledFacade):
 
             async def execute(input: Any, config: RunnableConfig | None, invocation: Invocation | None = None) -> None:
                 last.clear()
+                if invocation is not None:
+                    invocation.is_read_in_chunks = True
                 async with aclosing(source(input, config, invocation)) as chunks:
                     async for chunk in chunks:
                         if last or (invocation is not None and invocation.is_stopping):

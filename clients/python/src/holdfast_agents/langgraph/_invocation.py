@@ -26,6 +26,8 @@ from dataclasses import replace
 from typing import Any
 
 from langchain_core.runnables import RunnableConfig
+from langgraph.constants import START
+from langgraph.graph.state import CompiledStateGraph
 from langgraph.pregel import Pregel
 from langgraph.types import Command
 
@@ -37,10 +39,12 @@ from .._adapters.masks import masked
 from .._adapters.pages import is_derived
 from .._adapters.tool_steps import Outcome
 from .._execution.recording import setting
+from ._batches import Batch, Changes
 from ._endings import Ending
 from ._keys import current_task
 from ._masking import masked_value
 from ._outages import GraphOutage
+from ._parts import PartWriter
 from ._private import NULL_TASK_ID, RESUME, PregelLoop
 from ._records import Record, journal_records
 from ._saver import HoldfastSaver, Writer, current_writer
@@ -85,6 +89,9 @@ class Invocation:
         self.failure: Exception | None = None
         self._graph: Pregel[Any] = graph
         self._entries: hf.Map = saver.thread_map(thread)
+        self.batch: Batch = Batch(self._entries, run.token)
+        self.is_read_in_chunks: bool = False
+        """Whether the caller gets each node's update before its checkpoint is made."""
         self._answers: dict[str, Any] | None = None
         self._first: str | None = None
         self.outage: GraphOutage = GraphOutage(run, self._entries, _key(id, "outage"))
@@ -98,6 +105,11 @@ class Invocation:
         """Whether the graph begins no further step."""
         status = None if self.root is None else self.root.status
         return self.is_interrupted or status in ("done", "interrupt_before", "interrupt_after")
+
+    def only_copies_input(self, node: str) -> bool:
+        """Whether this node of the graph itself has none of the user's code."""
+        graph = self._graph
+        return node == START and isinstance(graph, CompiledStateGraph) and not graph.builder.branches.get(START)
 
     def enter(self, loop: PregelLoop, context: Any) -> None:
         """Each task calls this. LangGraph does not repeat finished tasks, so their changes come from the journal."""
@@ -138,7 +150,12 @@ class Invocation:
             )
         self.is_released = begun is not None
         follows_unfinished = self._take_over(previous, previous_run, others[2], latest)
-        if (marker := started or begun) is not None:
+        marker = started or begun
+        has_input = marker is None and input is not None and not isinstance(input, Command)
+        is_at_end = not config["configurable"].get("checkpoint_id")
+        if not (has_input and is_at_end) or follows_unfinished:
+            self.batch.flush()
+        if marker is not None:
             self.is_continued, stored = True, self.saver.decode(marker)
             self._answers, self._first = (stored, None) if self.is_released else stored
             address = {name: value for name, value in config["configurable"].items() if name != "checkpoint_id"}
@@ -151,13 +168,14 @@ class Invocation:
                 self._refuse_second_answer(config, input.resume)
                 self._answers = _answers_by_id(input.resume, {interrupt.id for interrupt in state.interrupts})
                 input = input if self._answers is None else replace(input, resume=self._answers)
-        elif not config["configurable"].get("checkpoint_id"):
-            with setting(current_writer, Writer(self.thread, self.run.token, {}, {}, self.mask)):
+        elif is_at_end:
+            with setting(current_writer, Writer(self.thread, self.batch, {}, {}, self.mask)):
                 if refused is not None:
                     remove_refused_input(self._graph, self.saver, self._address(), refused)
                 # The user of a page may also write a message in place of the answer to an interrupt.
                 if follows_unfinished or is_derived(self.id):
                     answer_open_calls(self._graph, self.saver, self._address(), input, self.earlier, self.mask)
+            self.batch.awaits_input = self.only_copies_input(START)
         return input, config
 
     @contextmanager
@@ -166,7 +184,7 @@ class Invocation:
         # A command is stored as writes, and any other input as a checkpoint.
         with_writes = started if isinstance(input, Command) else {}
         claim = functools.cache(functools.partial(own_thread, self.run))
-        writer = Writer(self.thread, self.run.token, started, with_writes, self.mask, claim)
+        writer = Writer(self.thread, self.batch, started, with_writes, self.mask, claim)
         forwarder: TextForwarder = TokenForwarder() if streaming == "tokens" else TextForwarder()
         with (
             setting(current_writer, writer),
@@ -178,11 +196,17 @@ class Invocation:
             yield
         self.raise_failure()
 
+    def store_before_failure(self) -> None:
+        """Stores what still waits for a checkpoint. The graph's own error says more than one of this write."""
+        with suppress(hf.Error):
+            self.batch.close()
+
     def note_refusal(self) -> None:
         """The input stays until a new one comes, because the run may be resumed with another model."""
         self._entries.write(put={_REFUSED: self.saver._latest_id(self.thread) or ""}, token=self.run.token)
 
     def end(self) -> Ending:
+        self.batch.close()
         state = self._graph.get_state(self._address())
         ending = Ending.of(state, self._first)
         text, parts = ending.write(self.saver, self._entries, self.mask)
@@ -245,7 +269,7 @@ class Invocation:
             put[_key(previous, "overtaken")] = self.run.id
             with suppress(hf.NotFound):
                 put |= self._carry(journal_records(self.run.client.journal(run), run, previous))
-        self._entries.write(put=put, token=self.run.token)
+        self.batch.hold(Changes(PartWriter(self.saver.encode), put))
         return is_unfinished
 
     def _carry(self, records: dict[str, Record]) -> dict[str, str]:

@@ -16,6 +16,7 @@ import holdfast_agents as hf
 from .._adapters.call_states import CallState
 from .._adapters.pages import Start
 from .._execution.recording import setting
+from ._batches import Batch
 from ._endings import messages_in
 from ._saver import HoldfastSaver, Writer, current_writer
 
@@ -46,7 +47,8 @@ class GraphMemory:
     async def move(self, run: hf.Run, start: Start) -> None:
         if start.position == await self.position(run):
             return
-        with setting(current_writer, Writer(self.thread, run.token, {}, {})):
+        batch = Batch(self._saver.thread_map(self.thread), run.token)
+        with setting(current_writer, Writer(self.thread, batch, {}, {})):
             if start.position is None:
                 await self._saver.aput(self._address(None), empty_checkpoint(), {"source": "fork", "step": -1}, {})
             else:

@@ -53,6 +53,10 @@ class PartWriter:
         self._roots.append(text if _is_nested(text) else self._member(text))
         return self._roots[-1]
 
+    def extend(self, other: PartWriter) -> None:
+        self._parts |= other._parts
+        self._roots += other._roots
+
     def missing(self, entries: hf.Map) -> dict[str, str]:
         """Returns the entries that must be written together with the texts."""
         # A stored part was written together with its members, so it is enough to ask for the nested ones.

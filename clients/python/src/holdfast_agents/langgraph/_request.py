@@ -121,7 +121,10 @@ class Request:
             try:
                 with invocation.active(call[0], self._streaming):
                     execute(*call, invocation)
-            except Exception as error:
+            except BaseException as error:
+                invocation.store_before_failure()
+                if not isinstance(error, Exception):
+                    raise
                 if not finish(invocation.outage.plan_pause(error, invocation.note_refusal, blocks=True)):
                     raise
             else:
@@ -136,7 +139,11 @@ class Request:
             try:
                 with invocation.active(call[0], self._streaming):
                     await execute(*call, invocation)
-            except Exception as error:
+            except BaseException as error:
+                if not invocation.batch.is_empty:
+                    await asyncio.to_thread(invocation.store_before_failure)
+                if not isinstance(error, Exception):
+                    raise
                 if not await invocation.outage.plan_pause(error, invocation.note_refusal, blocks=False):
                     raise
             else:

@@ -41,6 +41,7 @@ from langgraph.checkpoint.serde.base import SerializerProtocol
 import holdfast_agents as hf
 
 from .._adapters.conversation import own_map
+from ._batches import Batch, Changes
 from ._masking import masked_value
 from ._parts import COMPRESSED, PartReader, PartWriter, compressed
 
@@ -50,7 +51,7 @@ class Writer:
     """The invocation on whose behalf the saver writes."""
 
     thread: str
-    token: int
+    batch: Batch
     with_checkpoint: dict[str, str]
     with_writes: dict[str, str]
     """These entries are stored atomically with each checkpoint, and with each task's writes."""
@@ -171,8 +172,10 @@ class HoldfastSaver(BaseCheckpointSaver[str]):
         entries[_key("checkpoint", namespace, checkpoint["id"])] = compressed(self.encode(head))
         if parent is None:
             self._threads().write(put={thread: ""})
-        writer = _writer_of(thread)
-        self._write(thread, parts, put=entries | (writer.with_checkpoint if writer else {}), add={})
+        if (writer := _writer_of(thread)) is None:
+            self._write_unfenced(thread, Changes(parts, entries))
+        else:
+            writer.batch.write_checkpoint(Changes(parts, entries | writer.with_checkpoint))
         return _config(thread, namespace, checkpoint["id"])
 
     def put_writes(
@@ -180,16 +183,21 @@ class HoldfastSaver(BaseCheckpointSaver[str]):
     ) -> None:
         thread, namespace = _address(config)
         writer = _writer_of(thread)
-        replacing: dict[str, str] = dict(writer.with_writes) if writer else {}
-        adding: dict[str, str] = {}
-        parts = PartWriter(self.encode)
-        for position, (channel, value) in enumerate(writes):
-            # Errors, interrupts and resume values have negative indices, and replace their predecessors.
-            index = WRITES_IDX_MAP.get(channel, position)
-            key = _key("write", namespace, get_checkpoint_id(config), task_id, index)
-            stored = [task_path, task_id, index, channel, parts.add(_without_secrets(value))]
-            (replacing if index < 0 else adding)[key] = json.dumps(stored, separators=(",", ":"))
-        self._write(thread, parts, put=replacing, add=adding)
+
+        def encode() -> Changes:
+            changes = Changes(PartWriter(self.encode), dict(writer.with_writes) if writer else {})
+            for position, (channel, value) in enumerate(writes):
+                # Errors, interrupts and resume values have negative indices, and replace their predecessors.
+                index = WRITES_IDX_MAP.get(channel, position)
+                key = _key("write", namespace, get_checkpoint_id(config), task_id, index)
+                stored = [task_path, task_id, index, channel, changes.parts.add(_without_secrets(value))]
+                (changes.put if index < 0 else changes.add)[key] = json.dumps(stored, separators=(",", ":"))
+            return changes
+
+        if writer is None:
+            self._write_unfenced(thread, encode())
+        else:
+            writer.batch.write_task(task_id, encode)
 
     def delete_thread(self, thread_id: str) -> None:
         self.thread_map(str(thread_id)).write(clear=True)
@@ -257,11 +265,10 @@ class HoldfastSaver(BaseCheckpointSaver[str]):
     def _threads(self) -> hf.Map:
         return hf.Map(own_map(self.client, f"{self.name}/threads", blocks=True))
 
-    def _write(self, thread: str, parts: PartWriter, put: dict[str, str], add: dict[str, str]) -> None:
-        entries, writer = self.thread_map(thread), _writer_of(thread)
-        if writer is None and (outer := current_writer.get()) is not None and outer.claim is not None:
+    def _write_unfenced(self, thread: str, changes: Changes) -> None:
+        if (outer := current_writer.get()) is not None and outer.claim is not None:
             outer.claim(self.name, thread)
-        entries.write(put=put, add=add | parts.missing(entries), token=writer.token if writer else None)
+        changes.send(self.thread_map(thread), None)
 
     def _complete(self, thread: str, namespace: str, head: dict[str, Any]) -> CheckpointTuple:
         """Adds the values and the pending writes to a stored checkpoint."""

@@ -60,6 +60,8 @@ def run_task(
     running = _RunningTask(invocation, task, configurable)
     if running.checkpoint_write is not None:
         running.checkpoint_write.result()
+    if running.needs_flush:
+        invocation.batch.flush()
     with running.entered() as (guarded, configurable):
         result = original(guarded, retry_policy, configurable)
     if running.is_recorded and is_functional(task):
@@ -81,6 +83,8 @@ async def arun_task(
         running = _RunningTask(invocation, task, configurable)
         if running.checkpoint_write is not None:
             await asyncio.shield(running.checkpoint_write)
+        if running.needs_flush:
+            await asyncio.to_thread(invocation.batch.flush)
     with running.entered() as (guarded, configurable):
         result = await original(guarded, retry_policy, stream, configurable)
     if running.is_recorded and is_functional(task):
@@ -138,6 +142,12 @@ class _RunningTask:
         self.checkpoint_write: Any = getattr(loop, "_put_checkpoint_fut", None) if self.is_recorded else None
         """The id of a task comes from its checkpoint, and LangGraph does not wait for the first one to be stored."""
 
+    @property
+    def needs_flush(self) -> bool:
+        """The user's code begins only when all that has led to it is stored."""
+        invocation = self._invocation
+        return not invocation.batch.is_empty and not invocation.only_copies_input(self._task.name)
+
     @contextmanager
     def entered(self) -> Iterator[tuple[PregelExecutableTask, dict[str, Any]]]:
         task, invocation = self._task, self._invocation
@@ -164,6 +174,10 @@ class _RunningTask:
             task.writes.clear()
             task.writes.extend(answers)
             raise invocation.failure
+        # A chunk must not come again after a crash, so the update that it shows cannot wait for the checkpoint.
+        is_shown = invocation.is_read_in_chunks and not invocation.only_copies_input(task.name)
+        if self._loop is invocation.root and len(self._loop.tasks) == 1 and not is_shown:
+            invocation.batch.last_task = task.id
 
     def store_result(self) -> None:
         """LangGraph stores it in the background, while the caller may already act on it."""
