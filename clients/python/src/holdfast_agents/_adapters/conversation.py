@@ -139,3 +139,13 @@ def own_thread(run: Run, namespace: str, thread: str) -> None:
         return
     fields = {"run": run.id, "namespace": namespace, "thread": thread, "token": run.token}
     finish(run._execution.owner.connection.call(True, "run.checkpoints", **fields))
+
+
+def thread_map(client: Client, namespace: str, thread: str) -> AsyncMap:
+    return own_map(client, f"{namespace}/thread/{thread}")
+
+
+async def take_thread(run: Run, namespace: str, thread: str, entries: dict[str, str]) -> None:
+    """Add entries to a thread's map, fence its former owner off, and keep the map for as long as this run."""
+    await asyncio.to_thread(own_thread, run, namespace, thread)
+    await thread_map(run.client, namespace, thread).write(add=entries, token=run.token)

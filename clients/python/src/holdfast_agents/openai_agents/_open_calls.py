@@ -19,7 +19,7 @@ from typing import Any
 import holdfast_agents as hf
 
 from .._adapters.call_states import endings
-from .._adapters.conversation import own_map, own_thread
+from .._adapters.conversation import own_thread, thread_map
 from .._adapters.journal_steps import JournalStep, journal_steps
 from .._adapters.tool_steps import digest
 from ._models import qualified
@@ -30,7 +30,7 @@ _NAMESPACE: str = "openai-agents"
 
 
 def session_map(run: hf.Run, session_id: str) -> hf.AsyncMap:
-    return own_map(run.client, f"{_NAMESPACE}/thread/{session_id}")
+    return thread_map(run.client, _NAMESPACE, session_id)
 
 
 async def remember_run(run: hf.Run, session_id: str) -> None:

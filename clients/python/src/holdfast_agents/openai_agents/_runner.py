@@ -16,6 +16,7 @@ from .._adapters import contract
 from .._adapters.authors import conversation_path
 from .._adapters.conflicts import raising_conflicts
 from .._adapters.conversation import input_text, original_thread, run_is_live, streaming
+from .._adapters.given_history import GivenHistory, given_history, sharing_thread
 from .._adapters.kept_state import KeptState
 from .._adapters.pages import PAGE, Start, Turn, factories_of, page_agent
 from .._adapters.stored_calls import INPUT, Factory, StoredCall, refusal
@@ -30,6 +31,7 @@ from .._collisions import warn
 from .._rules import CallRules
 from ..web._turns import take_turn
 from ._hooks import refuse_unrecordable_run
+from ._open_calls import _NAMESPACE
 from ._page_memory import BranchSession, SessionMemory
 from ._pages import PageHooks, closing_of, page_input
 from ._plain_calls import tables
@@ -176,6 +178,8 @@ class DurableRunner:
         if call.details.get("session") not in (None, getattr(made.get("session"), "session_id", None)):
             raise refusal(run, f"it began with the session {call.details['session']!r}", "let the factory open it")
         options: dict[str, Any] = call.values | made
+        if INPUT in call.details:
+            options[INPUT] = await given_history(run, _NAMESPACE, call.details[INPUT], INPUT)
         input = options.pop(INPUT, input_text(run))
         await require_hooks()
         if PAGE not in call.details:
@@ -207,10 +211,13 @@ class DurableRunner:
         given = given | {"id": run_id(given["id"], input)}
         if session is not None:
             given["thread"] = given.get("thread") or session.session_id
-        order: Order = self._order(StoredCall(_FRAMEWORK, is_streamed=reader is not None), agent, input, options, given)
+        call = StoredCall(_FRAMEWORK, is_streamed=reader is not None)
+        order, history = self._order(call, agent, input, options, given)
         live: list[SDKResult | Exception] = []
 
         async def execute(run: hf.Run) -> dict[str, Any]:
+            if history is not None:
+                await history.save(run)
             live.append(await self._outcome(run, StoredCall.read(run, _FRAMEWORK), agent, input, reader, options))
             if reader is not None and reader.cancel_mode is not None and _is_unfinished(live[-1]):
                 await run.client.aio._call_unrecorded("run.cancel", run=run.id, reason="its caller has cancelled it")
@@ -242,19 +249,25 @@ class DurableRunner:
         self._check(input, options)
         if self._interrupts:
             raise UserError("a started run has no caller who could answer interruptions: let it ask through Holdfast")
-        order: Order = self._order(StoredCall(_FRAMEWORK, is_started=True), agent, input, options, given)
+        order, _ = self._order(StoredCall(_FRAMEWORK, is_started=True), agent, input, options, given)
         order = replace(order, transaction=transaction)
         return await contract.start(order, lambda info: restored_result(info.result, agent, input), blocks)
 
     def _order(
         self, call: StoredCall, agent: Agent[Any], input: Input, options: dict[str, Any], given: dict[str, Any]
-    ) -> Order:
+    ) -> tuple[Order, GivenHistory | None]:
+        """Also returns the history that the run's first execution must save."""
         ours: RunOptions = contract.run_options(given, on_busy=self._on_busy, client=self._client)
         described: Any = shown(plain := plain_input(input))
         if isinstance(input, RunState):
             call.lacking.append(INPUT)
         elif not isinstance(described, str):
             call.keep(INPUT, plain, ours.secrets)
+        history: GivenHistory | None = None
+        is_long: bool = described is not plain and isinstance(call.values.get(INPUT), list) and len(plain) > 1
+        if is_long and (thread := sharing_thread(ours, call.is_started)):
+            history = GivenHistory(_NAMESPACE, thread, call.values.pop(INPUT))
+            call.details[INPUT] = history.address
         for name, value in options.items():
             if name in ("context", "run_config") and value is not None:  # They often have credentials.
                 call.lacking.append(name)
@@ -262,7 +275,7 @@ class DurableRunner:
                 call.keep(name, value, ours.secrets)
         if options.get("session") is not None:
             call.details["session"] = options["session"].session_id
-        return self._durable(agent).order(call, described, ours)
+        return self._durable(agent).order(call, described, ours), history
 
     def _check(self, input: Input, options: dict[str, Any]) -> None:
         if unknown := sorted(options.keys() - _SDK_OPTIONS):
@@ -340,7 +353,7 @@ class _AgentPages:
         if turn.tools:  # Front ends offer tools that a back end need not use, so this only warns.
             warn(f"an agent of {_FRAMEWORK} does not get the tools that its page offers: give it tools of its own")
         call = StoredCall(_FRAMEWORK, details={PAGE: asdict(turn)})
-        order: Order = self._runner._order(call, self._agent, "", self._options, {})
+        order, _ = self._runner._order(call, self._agent, "", self._options, {})
         return replace(order, options=options)
 
     async def execute(self, run: hf.Run) -> dict[str, Any]:

@@ -9,7 +9,7 @@ from agents import SessionSettings, TResponseInputItem
 
 import holdfast_agents as hf
 
-from .._adapters.conversation import own_map
+from .._adapters.conversation import thread_map
 from .._adapters.masks import masked
 from ._open_calls import _NAMESPACE, session_map
 
@@ -18,7 +18,7 @@ _LATEST_STEP: str = "added"
 
 
 async def thread_items(client: hf.Client, thread: str) -> list[Any]:
-    return [json.loads(text) for _, text in await own_map(client, f"{_NAMESPACE}/thread/{thread}").range(_ITEMS)]
+    return [json.loads(text) for _, text in await thread_map(client, _NAMESPACE, thread).range(_ITEMS)]
 
 
 class ThreadSession:

@@ -22,10 +22,11 @@ from pydantic_ai import (
 import holdfast_agents as hf
 
 from .._adapters.conversation import input_text
-from .._adapters.stored_calls import INPUT, StoredCall, refusal
+from .._adapters.given_history import GivenHistory, given_history, sharing_thread
+from .._adapters.stored_calls import INPUT, StoredCall
 from .._adapters.tool_steps import shown
 from .._client.options import RunOptions
-from ._history import HISTORY, GivenHistory, dumped, given_history
+from ._history import HISTORY, NAMESPACE, dumped
 from ._tokens import ignore_events
 
 FRAMEWORK: str = "Pydantic AI"
@@ -51,12 +52,11 @@ def stored_call(
     if not isinstance(prompt, str) or shown(prompt) is not prompt:
         given[INPUT] = prompt
     history: GivenHistory | None = None
-    # A run that must wait for its turn may lose its caller before its first execution.
-    may_wait: bool = is_started or run.on_busy != "reject" or bool(run.limits or run.delay)
+    thread: str | None = sharing_thread(run, is_started)
     for name, value in given.items():
         written: Any = _written(name, value)
-        if name == HISTORY and value and isinstance(written, list) and not may_wait and (thread := run.thread):
-            history = GivenHistory(thread, written)
+        if name == HISTORY and value and isinstance(written, list) and thread:
+            history = GivenHistory(NAMESPACE, thread, written)
             call.details[HISTORY] = history.address
         else:
             call.keep(name, written, run.secrets)
@@ -67,9 +67,7 @@ async def restored_arguments(run: hf.Run, call: StoredCall, made: Mapping[str, A
     """Returns the prompt and the options. `made` has what the worker's factories have made."""
     options: dict[str, Any] = {name: _read(name, value) for name, value in call.values.items()}
     if HISTORY in call.details:
-        options[HISTORY] = await given_history(run.client, *call.details[HISTORY])
-        if options[HISTORY] is None:
-            raise refusal(run, f"its caller has ended before {HISTORY!r} was stored", "send the request again")
+        options[HISTORY] = _read(HISTORY, await given_history(run, NAMESPACE, call.details[HISTORY], HISTORY))
     options |= made
     if "conversation" in made:
         options.pop(HISTORY, None)

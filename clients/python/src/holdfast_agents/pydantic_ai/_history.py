@@ -2,7 +2,7 @@
 
 turn/TOKEN         the new messages of a run that was started for the workers, by the run's first fencing token
 turn/TOKEN+        what a page's turn adds before its run; `after` names the entry from which its branch goes on
-given/DIGEST       a message of a caller's own history, with the digest of those before it
+given/DIGEST       a message of a caller's own history; see _adapters/given_history.py
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from pydantic_ai import (
 import holdfast_agents as hf
 
 from .._adapters.call_states import UNKNOWN, CallState, endings
-from .._adapters.conversation import own_map, own_thread
+from .._adapters.conversation import take_thread, thread_map
 from .._adapters.failures import PROBE_TEXT, REFUSED_RESULT
 from .._adapters.journal_steps import journal_steps
 from .._adapters.masks import masked
@@ -41,7 +41,6 @@ HISTORY: str = "message_history"
 """The option of `agent.run`."""
 NAMESPACE: str = "pydantic-ai"
 _TURNS: str = "turn/"
-_GIVEN: str = "given/"
 CALL_STATES: dict[str, CallState] = {
     "approval_required": "not made",
     "call_deferred": "deferred",
@@ -70,7 +69,7 @@ class ThreadTurn:
             return f"{_TURNS}{run.token:020}"
 
         if run.thread == thread:
-            await _take(run, thread, {})
+            await take_thread(run, NAMESPACE, thread, {})
         key: str = await own_step(run, "bookkeeping", place, name="session.turn", key="session.turn", effect="pure")
         (text,) = await _map(run.client, thread).read([key])
         return cls(run, thread, key, 0 if text is None else len(json.loads(text)["messages"]))
@@ -176,37 +175,5 @@ def _without_input(refused: ModelRequest) -> list[ModelMessage]:
     return [replace(refused, parts=notes)] if notes else []
 
 
-class GivenHistory:
-    """A caller's own history. A copy in each run would grow quadratically, so a run stores only its address."""
-
-    def __init__(self, thread: str, messages: list[Any]) -> None:
-        self._entries: dict[str, str] = {}
-        key: str = ""
-        for message in messages:
-            text: str = json.dumps([key, message], separators=(",", ":"))
-            key = _GIVEN + digest(text)
-            self._entries[key] = text
-        self.address: list[str] = [thread, key]
-
-    async def save(self, run: hf.Run) -> None:
-        await _take(run, self.address[0], {key: masked(run, text) for key, text in self._entries.items()})
-
-
-async def given_history(client: hf.Client, thread: str, key: str) -> list[ModelMessage] | None:
-    """Returns None if the caller has ended before it could store the history."""
-    entries: dict[str, str] = dict(await _map(client, thread).range(_GIVEN))
-    messages: list[Any] = []
-    while key in entries:
-        key, message = json.loads(entries[key])
-        messages.append(message)
-    return None if key else ModelMessagesTypeAdapter.validate_python(messages[::-1])
-
-
-async def _take(run: hf.Run, thread: str, entries: dict[str, str]) -> None:
-    """Fences the thread's former owner off, and keeps the map for as long as this run."""
-    await asyncio.to_thread(own_thread, run, NAMESPACE, thread)
-    await _map(run.client, thread).write(add=entries, token=run.token)
-
-
 def _map(client: hf.Client, thread: str) -> hf.AsyncMap:
-    return own_map(client, f"{NAMESPACE}/thread/{thread}")
+    return thread_map(client, NAMESPACE, thread)

@@ -18,6 +18,7 @@ import holdfast_agents as hf
 
 from .._adapters import contract
 from .._adapters.conversation import original_thread
+from .._adapters.given_history import GivenHistory
 from .._adapters.kept_state import KeptState
 from .._adapters.pages import PAGE, Start, Turn, factories_of, page_agent
 from .._adapters.served import workflow_of
@@ -29,7 +30,7 @@ from .._execution.recording import setting
 from ..web._turns import take_turn
 from ._arguments import FRAMEWORK, restored_arguments, stored_call
 from ._durability import HoldfastDurability
-from ._history import HISTORY, GivenHistory, ThreadTurn, dumped, turns_before
+from ._history import HISTORY, ThreadTurn, dumped, turns_before
 from ._outputs import restored_output, stored_output
 from ._page_memory import ThreadMemory
 from ._pages import closing_of, page_arguments

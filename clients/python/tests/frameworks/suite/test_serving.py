@@ -266,6 +266,17 @@ async def test_pydantic_ai_goes_on_with_its_callers_history_and_options(scripted
     assert not has_thread or "Hello, Ann." not in str(client.journal(name))
 
 
+@pytest.mark.parametrize("has_thread", [True, False])
+@in_loop
+async def test_openai_agents_goes_on_with_its_callers_long_history(scripted, name, has_thread):
+    model, chat = scripted([{"say": "Hello, Ann."}, *PAYMENT]), OpenAIAgents(name, APPROVAL)
+    earlier = await agents.Runner.run(agents.Agent("plain", model="scripted"), LONG_PROMPT)
+    items = [*earlier.to_input_list(), {"role": "user", "content": "Pay."}]
+    await approved(chat.call("run", items, name if has_thread else None, id=name))
+    await finished(chat.thing, name)
+    assert said(model.requests[2]) == [LONG_PROMPT, "Hello, Ann.", "Pay.", "I will pay.", "receipt"]
+
+
 @in_loop
 async def test_openai_agents_goes_on_only_with_its_callers_session(scripted, name):
     scripted(PAYMENT)
