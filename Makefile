@@ -302,12 +302,17 @@ bench-capacity: setup-tools #: the highest rate of locks, jobs and runs at a p99
 	$(SWIFT_BUILD) -c release --product holdfast
 	@Benchmarks/capacity/run.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" --seconds $(SECONDS_EACH)
 
-.PHONY: bench-runs bench-serving bench-archive bench-transactions bench-trouble
+.PHONY: bench-runs bench-growth bench-serving bench-archive bench-transactions bench-trouble
 bench-runs: setup-tools #: steps and whole runs from Python beside DBOS, on one machine and with a delay of 1 ms
 	@scripts/setup.sh peers
 	$(SWIFT_BUILD) -c release --product holdfast
 	@Benchmarks/peers/runs.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" --rounds $(ROUNDS)
 	@Benchmarks/peers/runs.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast" --rounds $(ROUNDS) --delay 1ms
+
+bench-growth: setup-tools #: six loads from Python at their usual size and at ten times that, beside DBOS
+	@scripts/setup.sh peers
+	$(SWIFT_BUILD) -c release --product holdfast
+	@Benchmarks/peers/growth.sh "$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast"
 
 bench-transactions: setup-tools #: transaction steps beside those of DBOS, and the cost of checking reads
 	@scripts/setup.sh peers
