@@ -1,7 +1,6 @@
-import Foundation
+import HoldfastAgents
+import HoldfastRuntime
 import Testing
-
-@testable import HoldfastCommands
 
 @Suite struct GivenDateTests {
     @Test(arguments: [
@@ -11,7 +10,7 @@ import Testing
         ("2026-12-24 19:00:00 +0100", 1_798_135_200), ("2026-12-24 19:00:00,000+01", 1_798_135_200),
     ])
     func readsTimesWithTheirOffset(_ text: String, _ seconds: Double) {
-        #expect(GivenDate(text)?.date == Date(timeIntervalSince1970: seconds))
+        #expect(WallTime(rfc3339: text, needsOffset: true)?.seconds == seconds)
     }
 
     @Test(arguments: [
@@ -19,5 +18,5 @@ import Testing
         "2026-12-24T18:00:00Z tomorrow", "26-12-24T18:00:00Z", "2026-12-24T18:00:00", "2026-12-24T18:00:00 BST",
         "2026-12-24", "", "2026-12-24T１８:00Z",
     ])
-    func refusesWhatIsNoTime(_ text: String) { #expect(GivenDate(text) == nil) }
+    func refusesWhatIsNoTime(_ text: String) { #expect(WallTime(rfc3339: text, needsOffset: true) == nil) }
 }

@@ -1,3 +1,4 @@
+import HoldfastAgents
 @testable import HoldfastCommands
 @testable import HoldfastJobs
 @testable import HoldfastPrograms
@@ -31,7 +32,7 @@ extension Parser {
 
     private static func time(_ bytes: [UInt8]) -> String? {
         guard let text = try? String(given: bytes) else { return nil }
-        _ = (Duration(written: text), RQTime.parseSeconds(text), GivenDate(text))
+        _ = (Duration(written: text), RQTime.parseSeconds(text), WallTime(rfc3339: text))
         return RQTime.parse(text).flatMap { changes($0, RQTime.parse(RQTime.format($0))) }
     }
 }

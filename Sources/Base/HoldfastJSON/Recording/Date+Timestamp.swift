@@ -1,3 +1,4 @@
+import HoldfastRuntime
 import FoundationEssentials
 
 extension Date {
@@ -33,12 +34,8 @@ extension Date {
     /// The days from 1970 to a date of the Gregorian calendar.
     private static func days(_ bytes: ArraySlice<UInt8>) -> Int? {
         let parts = numbers(bytes, between: "-")
-        guard parts.count == 3, parts[0] > 0, (1...12).contains(parts[1]) else { return nil }
-        func daysThrough(_ year: Int) -> Int { year * 365 + year / 4 - year / 100 + year / 400 }
-        let leapDay = daysThrough(parts[0]) - daysThrough(parts[0] - 1) - 365
-        let months = [31, 28 + leapDay, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
-        guard (1...months[parts[1] - 1]).contains(parts[2]) else { return nil }
-        let earlierMonths: Int = months.prefix(parts[1] - 1).reduce(0, +)
-        return daysThrough(parts[0] - 1) - daysThrough(1969) + earlierMonths + parts[2] - 1
+        guard parts.count == 3, parts[0] > 0 else { return nil }
+        let date = CivilDate(year: Int64(parts[0]), month: Int64(parts[1]), day: Int64(parts[2]))
+        return date.exists ? Int(date.dayNumber) : nil
     }
 }

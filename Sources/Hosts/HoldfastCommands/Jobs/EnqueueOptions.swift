@@ -1,3 +1,4 @@
+import HoldfastAgents
 import ArgumentParser
 import Foundation
 import HoldfastJobs
@@ -122,12 +123,13 @@ struct EnqueueOptions: ParsableArguments {
     private func start() throws -> JobOptions.Start? {
         if let delay { return .after(delay.duration) }
         guard let at else { return nil }
-        guard let date = GivenDate(at)?.date else {
-            let cause = GivenDate(at + "Z") == nil ? "" : "its offset from UTC is missing, such as Z or +01:00; "
+        guard let time = WallTime(rfc3339: at, needsOffset: true) else {
+            let cause =
+                WallTime(rfc3339: at + "Z") == nil ? "" : "its offset from UTC is missing, such as Z or +01:00; "
             throw CommandFailure(
                 "'\(at)' is not a valid time: \(cause)write it like 2026-12-24T18:00:00Z", code: .usage)
         }
-        return .at(WallTime(microseconds: Int64((date.timeIntervalSince1970 * 1e6).rounded())))
+        return .at(time)
     }
 
     private func retry() throws -> RetryPolicy? {

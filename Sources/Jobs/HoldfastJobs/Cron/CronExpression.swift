@@ -1,4 +1,4 @@
-import HoldfastValues
+import HoldfastRuntime
 
 /// The five fields of a crontab line: minute, hour, day of the month, month, day of the week.
 ///

@@ -1,4 +1,4 @@
-package import HoldfastValues
+package import HoldfastRuntime
 
 /// One of the five fields of a crontab line, as the set of numbers that it allows.
 package struct CronField: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import HoldfastValues
+import HoldfastRuntime
 
 /// A day of a crontab line whose date differs from month to month.
 package enum MovingDay: Hashable, Sendable {

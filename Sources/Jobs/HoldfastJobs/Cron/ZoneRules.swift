@@ -1,5 +1,5 @@
 import Foundation
-import HoldfastValues
+import HoldfastRuntime
 
 /// A time zone's offsets from UTC, read from its file in the machine's `tzdata` (RFC 9636).
 ///

@@ -33,6 +33,9 @@ package struct CivilDate: Hashable {
         return era * 146_097 + dayOfEra - 719_468
     }
 
+    /// False for a day that the calendar lacks, such as 30 February.
+    package var exists: Bool { CivilDate(day: dayNumber) == self }
+
     /// 0 for Sunday to 6.
     package var weekday: Int64 { (dayNumber + 4).quotientAndRemainderFlooring(by: 7).1 }
 
