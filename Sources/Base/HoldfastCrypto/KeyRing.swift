@@ -1,3 +1,4 @@
+import HoldfastRuntime
 import COpenSSL
 
 /// Keys for AES-256-GCM. The last one encrypts, and all of them decrypt.
@@ -12,7 +13,7 @@ package final class KeyRing: Sendable {
 
         init(_ bytes: [UInt8]) {
             self.bytes = bytes
-            id = KeyRing.hex(HMACSHA256.code(for: Array("id".utf8), key: bytes).prefix(KeyRing.idLength / 2))
+            id = String(HMACSHA256.code(for: Array("id".utf8), key: bytes).hex.prefix(KeyRing.idLength))
             indexKey = HMACSHA256.code(for: Array("index".utf8), key: bytes)
         }
     }
@@ -94,7 +95,7 @@ package final class KeyRing: Sendable {
     package func codes(of word: String) -> [String] { keys.map { Self.code(of: word, $0) } }
 
     private static func code(of word: String, _ key: Key) -> String {
-        hex(HMACSHA256.code(for: Array(word.utf8), key: key.indexKey).prefix(8))
+        Array(HMACSHA256.code(for: Array(word.utf8), key: key.indexKey).prefix(8)).hex
     }
 
     static func words(in text: String) -> [Substring] {
@@ -105,15 +106,8 @@ package final class KeyRing: Sendable {
 
     /// - Returns: nil if the word is no key.
     static func key(_ word: Substring) -> [UInt8]? {
-        let digits: [Int] = word.compactMap { $0.isASCII ? $0.hexDigitValue : nil }
-        if word.count == 2 * Int(HF_KEY_BYTES), digits.count == word.count {
-            return stride(from: 0, to: digits.count, by: 2).map { UInt8(digits[$0] << 4 | digits[$0 + 1]) }
-        }
-        let bytes: [UInt8]? = SealedForm.bytes(base64: Array(word.utf8))
+        let bytes = [UInt8](hex: word) ?? Base64.decode(Array(word.utf8))
         return bytes?.count == Int(HF_KEY_BYTES) ? bytes : nil
     }
 
-    private static func hex(_ bytes: ArraySlice<UInt8>) -> String {
-        bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-    }
 }

@@ -1,3 +1,4 @@
+import HoldfastRuntime
 import COpenSSL
 
 /// SHA-256 (FIPS 180-4), by the system's libcrypto. Create a value to hash data that arrives in pieces.
@@ -27,20 +28,7 @@ package struct SHA256: ~Copyable {
     }
 
     /// The digest of all bytes at once, as 64 lower-case hexadecimal digits.
-    package static func hex(of bytes: some Collection<UInt8>) -> String {
-        let digest = digest(of: bytes)
-        return String(unsafeUninitializedCapacity: 2 * digest.count) { digits in
-            for (index, byte) in digest.enumerated() {
-                digits[2 * index] = digit(byte >> 4)
-                digits[2 * index + 1] = digit(byte & 15)
-            }
-            return 2 * digest.count
-        }
-    }
-
-    private static func digit(_ value: UInt8) -> UInt8 {
-        value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
-    }
+    package static func hex(of bytes: some Collection<UInt8>) -> String { digest(of: bytes).hex }
 
     private static func digest(_ write: (UnsafeMutablePointer<UInt8>?) -> Int32) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: Int(HF_SHA256_BYTES)) { buffer, count in

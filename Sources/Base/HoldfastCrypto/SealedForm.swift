@@ -1,5 +1,3 @@
-import COpenSSL
-
 /// How an encrypted value is written: a prefix, the id of its key, a colon, and then nonce, cipher text and tag.
 package enum SealedForm: Sendable {
     /// The last part is in Base64. This form is for places whose clear values are JSON, or that need a text.
@@ -20,26 +18,14 @@ package enum SealedForm: Sendable {
     }
 
     func value(keyID: String, body: [UInt8]) -> [UInt8] {
-        prefix + Array("\(keyID):".utf8) + (self == .text ? Self.base64(body) : body)
+        prefix + Array("\(keyID):".utf8) + (self == .text ? Base64.encode(body) : body)
     }
 
     /// - Returns: nil if the value is cut, or is not in Base64.
     func body(of value: [UInt8]) -> [UInt8]? {
         guard value.count > headerLength, value[headerLength - 1] == UInt8(ascii: ":") else { return nil }
         let body: [UInt8] = Array(value[headerLength...])
-        return self == .text ? Self.bytes(base64: body) : body
+        return self == .text ? Base64.decode(body) : body
     }
 
-    private static func base64(_ bytes: [UInt8]) -> [UInt8] {
-        [UInt8](unsafeUninitializedCapacity: (bytes.count + 2) / 3 * 4 + 1) { text, count in
-            count = Int(hf_base64_encode(bytes, Int32(bytes.count), text.baseAddress))
-        }
-    }
-
-    static func bytes(base64 text: [UInt8]) -> [UInt8]? {
-        let bytes: [UInt8] = [UInt8](unsafeUninitializedCapacity: text.count) { bytes, count in
-            count = max(0, Int(hf_base64_decode(text, Int32(text.count), bytes.baseAddress)))
-        }
-        return bytes.isEmpty ? nil : bytes
-    }
 }

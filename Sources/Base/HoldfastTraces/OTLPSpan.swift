@@ -1,3 +1,4 @@
+import HoldfastRuntime
 import Synchronization
 public import Tracing
 
@@ -69,9 +70,9 @@ public final class OTLPSpan: Span {
     /// `opentelemetry.proto.trace.v1.Span`
     private func encoded(_ state: State, _ end: UInt64) -> [UInt8] {
         var writer = ProtobufWriter()
-        writer.bytes(1, trace.trace.hexBytes)
-        writer.bytes(2, trace.span.hexBytes)
-        if let parent = trace.parent { writer.bytes(4, parent.hexBytes) }
+        writer.bytes(1, [UInt8](hex: trace.trace) ?? [])
+        writer.bytes(2, [UInt8](hex: trace.span) ?? [])
+        if let parent = trace.parent { writer.bytes(4, [UInt8](hex: parent) ?? []) }
         writer.string(5, state.name)
         writer.int(6, kind.number)
         writer.fixed64(7, start)
@@ -87,8 +88,8 @@ public final class OTLPSpan: Span {
         for link in state.links {
             guard let other = link.context.trace else { continue }
             writer.message(13) { writer in
-                writer.bytes(1, other.trace.hexBytes)
-                writer.bytes(2, other.span.hexBytes)
+                writer.bytes(1, [UInt8](hex: other.trace) ?? [])
+                writer.bytes(2, [UInt8](hex: other.span) ?? [])
                 writer.attributes(4, link.attributes)
             }
         }
@@ -111,14 +112,6 @@ extension SpanKind {
         case .producer: 4
         case .consumer: 5
         }
-    }
-}
-
-extension String {
-    /// The bytes that hexadecimal digits stand for.
-    fileprivate var hexBytes: [UInt8] {
-        let digits = utf8.map { $0 < 58 ? $0 - 48 : $0 - 87 }
-        return stride(from: 0, to: digits.count - 1, by: 2).map { digits[$0] << 4 | digits[$0 + 1] }
     }
 }
 

@@ -31,9 +31,7 @@ struct CeleryTask: Sendable {
     var linkID: String { id + "-result" }
 
     /// Tells whether a repeated call has the same arguments.
-    static func digest(_ body: [UInt8]) -> String {
-        SHA256.digest(of: body).prefix(16).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-    }
+    static func digest(_ body: [UInt8]) -> String { String(SHA256.hex(of: body).prefix(32)) }
 
     /// - Parameter now: The beginning of the task's time to expire.
     func headers(now: WallTime) -> [String: JSONValue] {

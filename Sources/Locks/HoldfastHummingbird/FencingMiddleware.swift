@@ -200,6 +200,6 @@ public struct FencingMiddleware<Context: RequestContext>: RouterMiddleware {
         // No method or path has a line break.
         hash.update("\(request.method.rawValue)\n\(request.head.path ?? "")\n".utf8)
         hash.update(body.readableBytesView)
-        return hash.finalize().map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        return hash.finalize().hex
     }
 }

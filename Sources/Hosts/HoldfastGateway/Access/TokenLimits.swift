@@ -1,3 +1,5 @@
+import HoldfastResources
+
 /// Narrows what a token reaches. A token without limits reaches everything that its scopes allow. A token with limits
 /// reaches only what they name.
 public struct TokenLimits: Sendable, Hashable {

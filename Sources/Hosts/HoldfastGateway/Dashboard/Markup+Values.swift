@@ -14,7 +14,7 @@ extension Markup {
     /// The labels of a run. Each leads to the runs that have it.
     static func labels(_ labels: [String: String]) -> Markup {
         Markup(labels.sorted { $0.key < $1.key }) { name, value in
-            "<a class=\"tag\" href=\"/runs?q=\("\(name)=\(value)".inPath)\">\(name)=\(value)</a> "
+            "<a class=\"tag\" href=\"/runs?q=\("\(name)=\(value)".pathPart)\">\(name)=\(value)</a> "
         }
     }
 
@@ -159,6 +159,4 @@ extension String {
         return prefix(1).uppercased() + dropFirst() + (last.isPunctuation ? "" : ".")
     }
 
-    /// As one part of a path.
-    var inPath: String { pathPart }
 }

@@ -23,7 +23,7 @@ struct PageQuery: Sendable {
     }
 
     func address(_ path: String) -> String {
-        let pairs: [String] = values.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.inPath)" }
+        let pairs: [String] = values.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.pathPart)" }
         return pairs.isEmpty ? path : "\(path)?\(pairs.joined(separator: "&"))"
     }
 

@@ -99,13 +99,7 @@ extension Call {
 
     private static func query(_ request: Request) throws(Refusal) -> [String: String] {
         var values: [String: String] = [:]
-        guard let query = request.uri.query else { return values }
-        for pair in query.split(separator: "&") {
-            let parts = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            let decoded = parts.map { $0.replacing("+", with: " ").percentDecoded }
-            guard let name = decoded[0], let value = decoded.count > 1 ? decoded[1] : "" else {
-                throw Refusal(.badRequest, "invalid", "the query is not percent-encoded UTF-8")
-            }
+        for (name, value) in try Form.pairs(in: request.uri.query ?? "", of: "query") {
             guard values.updateValue(value, forKey: name) == nil else {
                 throw Refusal(.badRequest, "invalid", "the query has \(name.prefix(64)) twice")
             }

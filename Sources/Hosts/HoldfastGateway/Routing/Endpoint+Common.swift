@@ -1,4 +1,3 @@
-import Foundation
 import HTTPTypes
 import HoldfastAgents
 import HoldfastResources
@@ -45,8 +44,6 @@ extension String {
     /// The text as one part of a URL's path.
     var pathPart: String {
         // Clients resolve these two before they send a request.
-        if self == "." || self == ".." { return replacing(".", with: "%2E") }
-        let plain = CharacterSet(charactersIn: "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~")
-        return addingPercentEncoding(withAllowedCharacters: plain) ?? ""
+        self == "." || self == ".." ? replacing(".", with: "%2E") : percentEncoded
     }
 }

@@ -1,3 +1,4 @@
+import HoldfastResources
 import HTTPTypes
 
 /// Finds the endpoint for a request.

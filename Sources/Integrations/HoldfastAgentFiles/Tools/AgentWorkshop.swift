@@ -199,7 +199,7 @@ package struct AgentWorkshop: Sendable {
 
     func httpTool(_ tool: ToolDescription, _ effect: ToolEffect) throws -> HTTPTool {
         var line: RequestLine = try RequestLine(tool.http ?? "")
-        line.target = line.target.bound(to: context, encode: HTTPTool.encoded)
+        line.target = line.target.bound(to: context, encode: \.percentEncoded)
         var request: HTTPTool = HTTPTool(
             request: line, headers: try (tool.headers ?? [:]).mapValues { try Template($0).bound(to: context) },
             effect: effect, timeLimit: tool.callLimit, client: http, runtime: runtime, variable: variable)

@@ -133,7 +133,7 @@ struct HTTPTool: Sendable {
     /// Arguments are percent-encoded. Variables are the operator's, and stay as they are.
     private func fill(_ template: Template, _ arguments: JSONValue) throws(ToolError) -> String {
         try template.filled { name throws(ToolError) in
-            Self.encoded(try arguments.word(name))
+            try arguments.word(name).percentEncoded
         } variable: { name throws(ToolError) in
             guard let value = variable(name) else { throw .refused("the variable \(name) is not set") }
             return value
@@ -157,19 +157,4 @@ struct HTTPTool: Sendable {
         }
     }
 
-    /// RFC 3986: everything but the unreserved characters.
-    static func encoded(_ text: String) -> String {
-        let digits = Array("0123456789ABCDEF")
-        var encoded = ""
-        for byte in text.utf8 {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"),
-                UInt8(ascii: "~"):
-                encoded.unicodeScalars.append(Unicode.Scalar(byte))
-            default: encoded += "%\(digits[Int(byte >> 4)])\(digits[Int(byte & 15)])"
-            }
-        }
-        return encoded
-    }
 }

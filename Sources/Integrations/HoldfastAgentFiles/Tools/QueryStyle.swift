@@ -1,3 +1,4 @@
+import HoldfastResources
 import HoldfastAgents
 
 /// How a list or an object is written in a query. OpenAPI says so with `style` and `explode`.
@@ -26,8 +27,8 @@ enum QueryStyle: String, Codable, Sendable {
 
     /// The parts of the query, percent-encoded. Without a style, lists are exploded and objects are JSON.
     static func pairs(_ name: String, _ value: JSONValue, _ style: QueryStyle?) -> [String] {
-        func word(_ value: JSONValue) -> String { HTTPTool.encoded(value.string ?? value.text) }
-        let key: String = HTTPTool.encoded(name)
+        func word(_ value: JSONValue) -> String { (value.string ?? value.text).percentEncoded }
+        let key: String = name.percentEncoded
         let members: [(key: String, value: JSONValue)]? = value.object?.filter { $0.value != .null }
             .sorted { $0.key < $1.key }
         switch (style, members) {

@@ -1,3 +1,4 @@
+import HoldfastCrypto
 import HoldfastRedis
 import HoldfastRuntime
 import HoldfastValues

@@ -1,3 +1,4 @@
+import HoldfastRuntime
 import HoldfastCrypto
 
 /// What the records beside a file say, and how they are written. A value: nothing here touches a disk.
@@ -81,7 +82,7 @@ struct FenceLog: Sendable {
 
     private static func record(_ payload: [Substring]) -> (key: [UInt8], record: Record)? {
         guard let sequence = Int64(payload[1]), let token = Int64(payload[2]), let expires = Int64(payload[3]),
-            let digest = bytes(payload[4]), let key = bytes(payload[5])
+            let digest = [UInt8](hex: payload[4]), let key = [UInt8](hex: payload[5])
         else { return nil }
         return (key, Record(sequence: sequence, token: token, expires: expires, digest: digest))
     }
@@ -102,7 +103,7 @@ struct FenceLog: Sendable {
     static func raised(to fence: Int64) -> [UInt8] { line("F \(fence)") }
 
     static func written(_ record: Record, key: [UInt8]) -> [UInt8] {
-        line("W \(record.sequence) \(record.token) \(record.expires) \(hex(record.digest)) \(hex(key))")
+        line("W \(record.sequence) \(record.token) \(record.expires) \(record.digest.hex) \(key.hex)")
     }
 
     static let blank = line("holdfast-fence \(version)")
@@ -125,17 +126,7 @@ struct FenceLog: Sendable {
     // MARK: -
 
     private static func check(_ bytes: ArraySlice<UInt8>) -> [UInt8] {
-        Array(hex(Array(SHA256.digest(of: bytes).prefix(8))).utf8)
+        Array(SHA256.hex(of: bytes).utf8.prefix(16))
     }
 
-    private static func hex(_ bytes: [UInt8]) -> String {
-        let digits = Array("0123456789abcdef".utf8)
-        return String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
-    }
-
-    private static func bytes(_ hex: Substring) -> [UInt8]? {
-        let digits = hex.utf8.compactMap { byte in Character(UnicodeScalar(byte)).hexDigitValue }
-        guard digits.count == hex.utf8.count, digits.count.isMultiple(of: 2) else { return nil }
-        return stride(from: 0, to: digits.count, by: 2).map { UInt8(digits[$0] << 4 | digits[$0 + 1]) }
-    }
 }

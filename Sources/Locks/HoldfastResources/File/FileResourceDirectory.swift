@@ -24,23 +24,11 @@ public struct FileResourceDirectory: Sendable {
     }
 
     static func fileName(_ name: String) -> String {
-        var encoded = ""
-        for (index, byte) in name.utf8.enumerated() {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"):
-                encoded.append(Character(UnicodeScalar(byte)))
-            // Not first: what begins with a dot is hidden, and may be the records of another file.
-            case UInt8(ascii: ".") where index > 0: encoded.append(".")
-            default: encoded += "%" + hex(byte)
-            }
-        }
+        // What begins with a dot is hidden, and may be the records of another file.
+        var encoded = name.percentEncoded.replacing("~", with: "%7E")
+        if encoded.hasPrefix(".") { encoded = "%2E" + encoded.dropFirst() }
         guard encoded.utf8.count > 200 else { return encoded }
         // No encoded name has a tilde.
-        return encoded.prefix(130) + "~" + SHA256.digest(of: name.utf8).map(hex).joined()
-    }
-
-    private static func hex(_ byte: UInt8) -> String {
-        (byte < 16 ? "0" : "") + String(byte, radix: 16, uppercase: true)
+        return encoded.prefix(130) + "~" + SHA256.hex(of: name.utf8).uppercased()
     }
 }

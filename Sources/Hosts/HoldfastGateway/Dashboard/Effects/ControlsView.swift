@@ -49,7 +49,8 @@ struct ControlsView: Sendable {
             """
             <tr><th scope="row">\(cap.name)</th>\(.cell("For", "\(cap.scope)"))\(.cell("Bound", "\(cap.bound)"))
             \(.cell("Used", "\(status.totals[cap.name]?.plain ?? "–")"))
-            <td class="end">\(.when(mayChange, .button("/effects/caps/\(cap.name.inPath)/remove", "Remove")))</td></tr>
+            <td class="end">\(.when(mayChange, .button("/effects/caps/\(cap.name.pathPart)/remove", "Remove")))</td>\
+            </tr>
             """
         }
         return .table([.text("Cap"), .text("For"), .text("Bound"), .text("Used"), .actions], rows)

@@ -1,3 +1,4 @@
+import HoldfastResources
 import HTTPTypes
 import HoldfastAgents
 import HoldfastRuntime
@@ -18,7 +19,7 @@ extension Dashboard {
                 let run: String = try await services.runs.effects.undo(confirmed: call["plan"], by: call.caller.name) {
                     try await planUndo(try Form(call))
                 }
-                return Response(local: "/runs/\(run.inPath)")
+                return Response(local: "/runs/\(run.pathPart)")
             },
         ]
         // These have the scope of the switch or the cap that was just set.

@@ -31,9 +31,9 @@ struct EffectsView: Sendable {
     static func table(_ effects: [RecordedEffect], hasBoxes: Bool = false) -> Markup {
         let rows = Markup(effects) { effect in
             let box: Markup = """
-                <input type="checkbox" name="effect:\(effect.id.inPath)" value="1" aria-label="Select \(effect.id)">
+                <input type="checkbox" name="effect:\(effect.id.pathPart)" value="1" aria-label="Select \(effect.id)">
                 """
-            let started = Markup(effect.startedRuns) { "<a href=\"/runs/\($0.inPath)\">\($0)</a> " }
+            let started = Markup(effect.startedRuns) { "<a href=\"/runs/\($0.pathPart)\">\($0)</a> " }
             let tone: Tone = effect.state == .done ? .good : effect.state == .undone ? .none : .wait
             return """
                 <tr>\(heading(effect, .when(hasBoxes && effect.hasUndo && effect.state == .done, box)))
@@ -60,7 +60,7 @@ struct EffectsView: Sendable {
                 case .failed?: Tone.bad.mark("not undone")
                 case .begun?, .byRun?, nil: Tone.wait.mark("begun")
                 }
-            let run: Markup = "<a href=\"/runs/\(effect.undoRun.inPath)\">\(effect.undoRun)</a>"
+            let run: Markup = "<a href=\"/runs/\(effect.undoRun.pathPart)\">\(effect.undoRun)</a>"
             return "<tr>\(heading(effect, ""))\(.cell("State", state))\(.cell("Undo", run))</tr>"
         }
         return .table([.text("Call"), .text("State"), .text("Undo")], rows)
@@ -70,7 +70,7 @@ struct EffectsView: Sendable {
     static func table(of report: UndoReport, tools: [String: String]) -> Markup {
         func row(_ id: String, _ state: Markup, _ note: Markup?) -> Markup {
             """
-            <tr><th scope="row"><a href="/runs/\(GatewayServices.run(ofApproval: id).inPath)">\(tools[id] ?? "")</a>
+            <tr><th scope="row"><a href="/runs/\(GatewayServices.run(ofApproval: id).pathPart)">\(tools[id] ?? "")</a>
             <small>\(id)</small></th>\(.cell("Result", state))\(cell("Note", note))</tr>
             """
         }
@@ -103,7 +103,8 @@ struct EffectsView: Sendable {
     private static func heading(_ effect: RecordedEffect, _ box: Markup) -> Markup {
         """
         <th scope="row" class="effect"><div class="task">\(box)<div>
-        <a href="/runs/\(effect.run.inPath)">\(effect.tool)</a> <code>\(.cut(effect.arguments.text, to: 200))</code><br>
+        <a href="/runs/\(effect.run.pathPart)">\(effect.tool)</a> \
+        <code>\(.cut(effect.arguments.text, to: 200))</code><br>
         <small>\(effect.agent), \(.date(effect.time))</small> \(.labels(effect.context))</div></div></th>
         """
     }

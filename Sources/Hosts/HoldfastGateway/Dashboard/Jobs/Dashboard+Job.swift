@@ -6,7 +6,7 @@ extension Dashboard {
     @Sendable func job(_ call: Call) async throws -> Page {
         let details = try await services.jobs.details(of: JobID(existing: call["job"]))
         let job = details.job
-        let path = "/jobs/\(job.id.text.inPath)"
+        let path = "/jobs/\(job.id.text.pathPart)"
         let now = services.runtime.wallTime
         func text(_ name: String, _ text: String?) -> Markup {
             guard let text, !text.isEmpty else { return "" }
@@ -16,7 +16,7 @@ extension Dashboard {
         }
         func links(_ jobs: [JobID]) -> Markup? {
             guard !jobs.isEmpty else { return nil }
-            return Markup(jobs.prefix(20)) { "<a href=\"/jobs/\($0.text.inPath)\">\($0)</a> " }
+            return Markup(jobs.prefix(20)) { "<a href=\"/jobs/\($0.text.pathPart)\">\($0)</a> " }
         }
         let result = details.result?.returnValue.map(Pickle.shown)
         let arguments = (try? job.payload()).map { String(decoding: $0.json, as: UTF8.self) }
@@ -26,7 +26,7 @@ extension Dashboard {
             """
             \(.facts([
                 ("State", job.status.tone.mark(job.status.rawValue)),
-                ("Queue", "<a href=\"/queues/\(job.queue.text.inPath)\">\(job.queue)</a>"),
+                ("Queue", "<a href=\"/queues/\(job.queue.text.pathPart)\">\(job.queue)</a>"),
                 ("Created", .ago(job.createdAt, now)), ("Started", job.startedAt.map { .ago($0, now) }),
                 ("Ended", job.endedAt.map { .ago($0, now) }),
                 ("Worker", job.workerName.isEmpty ? nil : "\(job.workerName)"),

@@ -14,7 +14,7 @@ extension Dashboard {
             Endpoint(
                 .get, "/find-job", .read, group: nil, "Finds a job by its id.",
                 parameters: [.init(name: "job", schema: .string(length: 1...256), isRequired: true)], answers: []
-            ) { call in Response(local: "/jobs/\((call.text("job") ?? "").inPath)") },
+            ) { call in Response(local: "/jobs/\((call.text("job") ?? "").pathPart)") },
             page(
                 "/jobs/{job}", "A job.", parameters: [.init(name: "whole", schema: .boolean(default: false))], job),
             page("/queues/{queue}", "A queue.", queue),
@@ -55,7 +55,7 @@ extension Dashboard {
         var rows: [Markup] = []
         for id in try await queue.waiting(limit: Self.mostWaiting) {
             guard let job = try await queue.fetch(id) else { continue }
-            let path = "/jobs/\(id.text.inPath)"
+            let path = "/jobs/\(id.text.pathPart)"
             rows.append(
                 """
                 <tr id="job-\(id)"><th scope="row"><a href="\(path)">\(.cut(job.description, to: 160))</a></th>
@@ -65,7 +65,7 @@ extension Dashboard {
         }
         let table: Markup = .table([.text("Job"), .text("Enqueued"), .actions], Markup(rows))
         let all: Markup = .button(
-            "/queues/\(name.text.inPath)/requeue", "Requeue all \(counts.failed.grouped) failed jobs")
+            "/queues/\(name.text.pathPart)/requeue", "Requeue all \(counts.failed.grouped) failed jobs")
         return Page(
             .jobs, .none, "\(counts.queued.of("job")) \(counts.queued == 1 ? "waits" : "wait") in \(name)", refresh: 2,
             """

@@ -27,9 +27,9 @@ struct WorkView: Sendable {
         let count = group.jobs.count
         let jobs = Markup(group.jobs.prefix(Self.jobsInGroup)) { job in
             """
-            <li id="failed-\(job.id)"><a href="/jobs/\(job.id.text.inPath)">\(.cut(job.description, to: 120))</a>
+            <li id="failed-\(job.id)"><a href="/jobs/\(job.id.text.pathPart)">\(.cut(job.description, to: 120))</a>
             <span class="quiet">\(.ago(job.endedAt, now))</span>
-            \(.when(mayOperate, .button("/jobs/\(job.id.text.inPath)/requeue", "Requeue")))</li>
+            \(.when(mayOperate, .button("/jobs/\(job.id.text.pathPart)/requeue", "Requeue")))</li>
             """
         }
         let action: String = isSample ? "Requeue all with this reason" : "Requeue \(count.grouped)"
@@ -42,7 +42,7 @@ struct WorkView: Sendable {
             <ul>\(jobs)</ul>
             <p class="quiet">\(count > Self.jobsInGroup ? "and \((count - Self.jobsInGroup).grouped) more" : "")</p>
             </details></div>
-            \(.when(mayOperate, .button("/queues/\(group.queue.inPath)/requeue", action, fields)))
+            \(.when(mayOperate, .button("/queues/\(group.queue.pathPart)/requeue", action, fields)))
             </div></section>
             """
     }
@@ -51,7 +51,7 @@ struct WorkView: Sendable {
         guard !queues.isEmpty else { return .empty("No job was ever enqueued.") }
         let rows = Markup(queues) { queue in
             let counts = queue.counts
-            let path = "/queues/\(queue.name.inPath)"
+            let path = "/queues/\(queue.name.pathPart)"
             let change: Markup =
                 queue.isPaused ? .button("\(path)/resume", "Resume") : .button("\(path)/pause", "Pause")
             return """

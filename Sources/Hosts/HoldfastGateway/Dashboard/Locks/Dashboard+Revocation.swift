@@ -1,3 +1,4 @@
+import HoldfastResources
 import HTTPTypes
 import HoldfastCrypto
 import HoldfastLocks

@@ -36,7 +36,7 @@ extension Dashboard {
                 <section class="group"><div class="row"><span class="number bad">\(group.count.grouped)</span>
                 <div class="grow"><h3 class="reason"><span>\(group.name)</span>: \(group.cause)</h3>
                 <p>\(.cut(reason, to: 400))</p>
-                <p class="quiet">The oldest is <a href="/runs/\(oldest.id.inPath)">\(oldest.id)</a>, parked
+                <p class="quiet">The oldest is <a href="/runs/\(oldest.id.pathPart)">\(oldest.id)</a>, parked
                 \(.date(oldest.since)). \(advice)</p></div>\(button)</div></section>
                 """)
         }
@@ -53,8 +53,8 @@ extension Dashboard {
         }
         guard caller.scopes.contains(.run) else { return "" }
         switch action {
-        case .rewind: return .button("/runs/\(run.inPath)/continue", "Rewind \(run)", [("rewind", "yes")])
-        case .cancel: return .button("/runs/\(run.inPath)/cancel", "Cancel \(run)")
+        case .rewind: return .button("/runs/\(run.pathPart)/continue", "Rewind \(run)", [("rewind", "yes")])
+        case .cancel: return .button("/runs/\(run.pathPart)/cancel", "Cancel \(run)")
         case .resume, .acceptPrompt, .fork, .allow: return ""
         }
     }

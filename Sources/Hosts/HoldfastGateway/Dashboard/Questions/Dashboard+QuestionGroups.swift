@@ -1,3 +1,4 @@
+import HoldfastResources
 import HTTPTypes
 import HoldfastAgents
 import HoldfastValues
@@ -45,11 +46,11 @@ extension Dashboard {
             cause = "Each call has begun, and may have taken effect: \(FailureText(message).summary)"
             verbs = ("Repeat", "Do not repeat")
         }
-        let fields = group.map { ("question:\($0.approval.id.inPath)", RQTime.format($0.approval.asked)) }
+        let fields = group.map { ("question:\($0.approval.id.pathPart)", RQTime.format($0.approval.asked)) }
         let calls = Markup(group) {
             """
             <li><code>\(.cut($0.approval.question.arguments.text, to: 200))</code>
-            <a href="/runs/\($0.approval.run.inPath)">\($0.approval.run)</a></li>
+            <a href="/runs/\($0.approval.run.pathPart)">\($0.approval.run)</a></li>
             """
         }
         let count = group.count.of("call")

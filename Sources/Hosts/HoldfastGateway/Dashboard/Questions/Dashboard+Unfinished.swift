@@ -21,7 +21,7 @@ extension Dashboard {
     func unfinishedRuns(count: Int, _ caller: Caller) async throws -> Markup {
         let runs = count == 0 ? [] : try await services.runs.effects.unfinished(limit: Self.unfinishedOnPage)
         let sections = Markup(runs) { run in
-            let link: Markup = run.exists ? "<a href=\"/runs/\(run.id.inPath)\">\(run.id)</a>" : "\(run.id)"
+            let link: Markup = run.exists ? "<a href=\"/runs/\(run.id.pathPart)\">\(run.id)</a>" : "\(run.id)"
             let origin: Markup = "\(run.agent) in \(link), ended \(.date(run.ended))."
             return Self.section(of: run, "\(origin)\(.when(!run.exists, " The run's data is deleted."))", caller)
         }

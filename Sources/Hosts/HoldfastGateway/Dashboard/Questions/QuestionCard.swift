@@ -25,7 +25,7 @@ struct QuestionCard: Sendable {
 
     /// The page of a question, which stays after its answer.
     static func address(_ id: String, asked time: String) -> String {
-        "/approvals/\(id.inPath)" + (time.isEmpty ? "" : "?asked=\(time.inPath)")
+        "/approvals/\(id.pathPart)" + (time.isEmpty ? "" : "?asked=\(time.pathPart)")
     }
 
     var markup: Markup {
@@ -36,7 +36,7 @@ struct QuestionCard: Sendable {
             <div>
             <h2>\(isRepeat ? "Repeat" : "Call") <code>\(question.tool)</code>?</h2>
             <p>\(question.description == question.tool ? "" : question.description ?? "")</p>
-            <p class="quiet">\(open.run.info.agent) in <a href="/runs/\(approval.run.inPath)">\(approval.run)</a>\
+            <p class="quiet">\(open.run.info.agent) in <a href="/runs/\(approval.run.pathPart)">\(approval.run)</a>\
             \(starter)<br>
             \(.date(approval.asked))\(expiry) \(.labels(open.run.context))\(.labels(open.run.labels))</p>
             <div class="arguments">\(.exact(question.arguments))</div>
@@ -74,7 +74,7 @@ struct QuestionCard: Sendable {
     private var blocked: Markup {
         guard !blockedRuns.isEmpty else { return "" }
         let links: Markup = Markup(blockedRuns.prefix(Self.mostBlockedRuns).enumerated()) { index, run in
-            "\(index == 0 ? "" : ", ")<a href=\"/runs/\(run.inPath)\">\(run)</a>"
+            "\(index == 0 ? "" : ", ")<a href=\"/runs/\(run.pathPart)\">\(run)</a>"
         }
         let rest: Int = blockedRuns.count - Self.mostBlockedRuns
         return """
@@ -111,7 +111,7 @@ struct QuestionCard: Sendable {
             """
     }
 
-    private var action: Markup { "method=\"post\" action=\"/approvals/\(approval.id.inPath)\"" }
+    private var action: Markup { "method=\"post\" action=\"/approvals/\(approval.id.pathPart)\"" }
     private var asked: Markup { "<input type=\"hidden\" name=\"asked\" value=\"\(time)\">" }
     private var original: Markup {
         "<input type=\"hidden\" name=\"original\" value=\"\(.editable(json: question.arguments.text))\">"

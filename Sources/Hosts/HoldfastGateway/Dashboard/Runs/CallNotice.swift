@@ -18,7 +18,7 @@ struct CallNotice: Sendable, Hashable {
     }
 
     var markup: Markup {
-        let link: Markup = run.map { " <a href=\"/runs/\($0.inPath)\">Show that run</a>" } ?? ""
+        let link: Markup = run.map { " <a href=\"/runs/\($0.pathPart)\">Show that run</a>" } ?? ""
         return "<p class=\"notice\"><strong>\(title):</strong> \(.cut(reason, to: 600)).\(link)</p>"
     }
 }

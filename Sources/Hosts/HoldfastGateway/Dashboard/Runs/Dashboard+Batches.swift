@@ -1,3 +1,4 @@
+import HoldfastResources
 import HTTPTypes
 import HoldfastAgents
 import HoldfastRuntime
@@ -41,7 +42,7 @@ extension Dashboard {
         let chosen: PageQuery = fields.reduce(query.setting("confirmed", "1")) { $0.setting($1, "1") }
         return Self.confirmation(
             action, of: ids.count.of("run"), chosen.setting("chosen", action.rawValue), back: query,
-            "<ul>\(Markup(ids) { "<li><a href=\"/runs/\($0.inPath)\">\($0)</a></li>" })</ul>")
+            "<ul>\(Markup(ids) { "<li><a href=\"/runs/\($0.pathPart)\">\($0)</a></li>" })</ul>")
     }
 
     private func review(_ action: RunBatch.Action, _ query: PageQuery, _ caller: Caller) async throws -> Page {
@@ -82,7 +83,7 @@ extension Dashboard {
             """
         let heading: Markup = "<h2>\(batch.refused.count.of("run")) did not change</h2>"
         let refused: Markup = Markup(batch.refused.prefix(100)) { run, reason in
-            "<li><a href=\"/runs/\(run.inPath)\">\(run)</a>: \(reason)</li>"
+            "<li><a href=\"/runs/\(run.pathPart)\">\(run)</a>: \(reason)</li>"
         }
         return Page(
             .runs, batch.refused.isEmpty ? .good : .wait, "\(action.done) \(batch.done.count.of("run"))",

@@ -21,7 +21,7 @@ extension Dashboard {
         return Page(
             .runs, .none, "Entry \(number): \(entry.event.kind)",
             """
-            <p class="lead"><a href="/runs/\(run.inPath)">The run \(run)</a>, \(entry.at.exact)</p>
+            <p class="lead"><a href="/runs/\(run.pathPart)">The run \(run)</a>, \(entry.at.exact)</p>
             \(omitted ?? "")<pre class="whole" tabindex="0">\(.cut(text, to: Self.longestEntry, rest: rest))</pre>
             """)
     }

@@ -67,7 +67,7 @@ extension Dashboard {
         let parkedChild = run.status.isOver ? nil : try? await services.runs.parkedChild(of: id)
         let childNotice: Markup? = parkedChild.map { child, reason in
             """
-            <p class="risk">Its child <a href="/runs/\(child.inPath)">\(child)</a> is parked:
+            <p class="risk">Its child <a href="/runs/\(child.pathPart)">\(child)</a> is parked:
             \(.cut(reason, to: 2000))</p>
             """
         }
@@ -101,7 +101,7 @@ extension Dashboard {
             \(try await children(of: id, effects, call.caller))
             <h2>Steps</h2>
             <ol class="steps" start="\((number - 1) * Self.stepsOnPage + 1)">\(Markup(shown, view.markup))</ol>
-            \(.pages("/runs/\(id.inPath)?page=", number, hasNext: number < pages))
+            \(.pages("/runs/\(id.pathPart)?page=", number, hasNext: number < pages))
             \(.when(isCut, "<p class=\"quiet\">Show the later steps with: holdfast agent show \(id.shellWord)</p>"))
             \(call.caller.scopes.contains(.run) ? Self.controls(run, isCut ? [] : entries, timeline, finalReason) : "")
             """)
@@ -119,7 +119,7 @@ extension Dashboard {
             .runs, report.tone, "The undo has ended: \(report.summary)",
             """
             <p class="lead">It began \(.date(run.info.created))\(run.startedBy.map { ", ordered by \($0)" } ?? "").
-            <a href="/runs/\(run.info.id.inPath)?page=1">See its steps</a></p>\(.when(report.failures > 0, retry))
+            <a href="/runs/\(run.info.id.pathPart)?page=1">See its steps</a></p>\(.when(report.failures > 0, retry))
             <div class="confirm">\(EffectsView.table(of: report, tools: tools))</div>
             """)
     }
@@ -136,7 +136,7 @@ extension Dashboard {
         guard !misfits.isEmpty else { return nil }
         let lines: Markup = Markup(misfits.prefix(5)) { run, reason in
             """
-            <p class="risk">The run <a href="/runs/\(run.id.inPath)">\(run.id)</a> waits for a worker whose code of
+            <p class="risk">The run <a href="/runs/\(run.id.pathPart)">\(run.id)</a> waits for a worker whose code of
             \(run.agent) fits it. Nothing was undone. Deploy such code, and the run goes on by itself. The last worker
             says: \(.cut(reason, to: runs.count == 1 ? 2000 : 200))</p>
             """
@@ -156,7 +156,7 @@ extension Dashboard {
         filter.furtherTerms = [["parent:\(run)"] + effects.prefix(50).map { "call:\($0.id)" }]
         // The rest of the page does not need the index, which a store without free memory cannot update.
         let page: RunPage = (try? await services.list(filter, for: caller, before: nil, limit: 10)) ?? .empty
-        let rest: Markup = .when(page.next != nil, "<p><a href=\"/runs?parent=\(run.inPath)\">Show all</a></p>")
+        let rest: Markup = .when(page.next != nil, "<p><a href=\"/runs?parent=\(run.pathPart)\">Show all</a></p>")
         return .when(!page.runs.isEmpty, "<h2>Runs that it started</h2>\(RunTable(runs: page.runs).markup)\(rest)")
     }
 
@@ -198,7 +198,7 @@ extension Dashboard {
         // Earlier releases did not count the tokens of a framework's model.
         let usage: TokenUsage = run.usage == TokenUsage() ? timeline.turns.usage : run.usage
         let turns: Int = timeline.turns.count > 0 ? timeline.turns.count : run.turns
-        let parent = run.parent.map { id -> Markup in "<a href=\"/runs/\(id.inPath)\">\(id)</a>" }
+        let parent = run.parent.map { id -> Markup in "<a href=\"/runs/\(id.pathPart)\">\(id)</a>" }
         let tokens: Markup = "\(usage.input.grouped) read, \(usage.output.grouped) written"
         var (task, due): (Markup, WallTime?) = ("", nil)
         if case .created(let request)? = entries.first?.event {
@@ -214,7 +214,7 @@ extension Dashboard {
                 ("Cost", listed.cost.map { "\($0.money)" }), ("Started", .date(run.created)),
                 ("Started by", listed.startedBy.map { "\($0)" }), ("Run", "\(run.id)"), ("Parent", parent),
                 ("Context", listed.context.isEmpty ? nil : .labels(listed.context)),
-                ("Thread", run.thread.map { "<a href=\"/threads/\($0.inPath)\">\($0)</a>" }),
+                ("Thread", run.thread.map { "<a href=\"/threads/\($0.pathPart)\">\($0)</a>" }),
             ]))
             """
     }
@@ -223,7 +223,7 @@ extension Dashboard {
     private static func controls(_ run: RunInfo, _ entries: [RunEntry], _ timeline: RunTimeline, _ finalReason: String?)
         -> Markup
     {
-        let path = "/runs/\(run.id.inPath)"
+        let path = "/runs/\(run.id.pathPart)"
         guard run.status.isOver else {
             let message: Markup = """
                 <form class="row grow" method="post" action="\(path)/messages"><input class="grow" name="text" required

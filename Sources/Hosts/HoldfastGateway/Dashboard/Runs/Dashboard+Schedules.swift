@@ -45,7 +45,7 @@ extension Dashboard {
     }
 
     private func card(_ one: RunSchedule, mayChange: Bool) -> Markup {
-        let path: String = "/schedules/\(one.name.inPath)"
+        let path: String = "/schedules/\(one.name.pathPart)"
         // GMT is Foundation's name for UTC.
         let zone: String = one.schedule.zone == "GMT" ? "UTC" : one.schedule.zone
         let runs: String = PageQuery(["agent": one.request.agent]).address("/runs")

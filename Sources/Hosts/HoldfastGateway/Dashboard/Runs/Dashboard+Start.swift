@@ -14,7 +14,7 @@ extension Dashboard {
             // A form that is sent twice starts one run.
             let run = try await services.start(
                 request, id: form["id"].isEmpty ? nil : form["id"], policy: policy, for: call.caller)
-            return Response(local: "/runs/\(run.id.inPath)")
+            return Response(local: "/runs/\(run.id.pathPart)")
         }.applyingLimits
     }
 

@@ -18,12 +18,12 @@ extension Dashboard {
             let isActive: Bool = page.runs.contains { !$0.info.status.isOver }
             let count: String = page.count.map { " has \($0.of("run"))" } ?? ""
             let pages: Markup = PageQuery([:]).pages(
-                "/threads/\(name.inPath)", cursor: "before", isFirst: call.text("before") == nil, next: page.next)
+                "/threads/\(name.pathPart)", cursor: "before", isFirst: call.text("before") == nil, next: page.next)
             return Page(
                 .runs, isActive ? .busy : .none, "The thread \(name)\(count)", refresh: isActive ? 2 : 10,
                 """
                 <p class="lead">The first page has the newest runs, in the order in which they began.
-                <a href="/runs?thread=\(name.inPath)">Show them as a list</a></p>
+                <a href="/runs?thread=\(name.pathPart)">Show them as a list</a></p>
                 \(Markup(turns))\(pages)
                 """)
         }.applyingLimits
@@ -36,7 +36,7 @@ extension Dashboard {
         return """
             <section class="sheet" id="run-\(info.id)">
             <p class="quiet">\(info.status.tone.mark(info.status.rawValue)) \(.date(info.created))
-            <a href="/runs/\(info.id.inPath)">\(info.id)</a> \(.labels(run.labels))</p>
+            <a href="/runs/\(info.id.pathPart)">\(info.id)</a> \(.labels(run.labels))</p>
             <ol class="talk"><li><b>\(run.startedBy ?? "Task")</b><span>\(.cut(task, to: 400))</span></li>
             \(answer.map { "<li><b>\(info.agent)</b><span>\(.cut($0))</span></li>" as Markup } ?? "")</ol></section>
             """

@@ -38,7 +38,7 @@ extension Dashboard {
             let limit: Markup = wait.until.map { "until \(.date($0))" } ?? "without a timeout"
             // A form that is sent twice sends one event.
             let form: Markup = """
-                <form class="row" method="post" action="/runs/\(run.inPath)/events">
+                <form class="row" method="post" action="/runs/\(run.pathPart)/events">
                 <input type="hidden" name="name" value="\(wait.name)">
                 <input type="hidden" name="key" value="\(services.runtime.randomHex(bytes: 8))">
                 <input class="grow" name="data" maxlength="100000" aria-label="The data of \(wait.name)"

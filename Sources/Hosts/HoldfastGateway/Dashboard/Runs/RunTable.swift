@@ -17,13 +17,13 @@ struct RunTable: Sendable {
         let info: RunInfo = run.info
         let task: String = RunTitle.text(of: run.task)
         let box: Markup = """
-            <input type="checkbox" name="run:\(info.id.inPath)" value="1" aria-label="Select \(info.id)">
+            <input type="checkbox" name="run:\(info.id.pathPart)" value="1" aria-label="Select \(info.id)">
             """
         let usage: Markup =
             "\(.cell("Tokens", info.usage.input + info.usage.output))\(.cell("Cost", cost: run.cost ?? 0))"
         return """
             <tr id="run-\(info.id)"><th scope="row"><div class="task">\(.when(isSelectable, box))<div>
-            <a href="/runs/\(info.id.inPath)">\(.cut(task.isEmpty ? info.id : task, to: 100))</a>
+            <a href="/runs/\(info.id.pathPart)">\(.cut(task.isEmpty ? info.id : task, to: 100))</a>
             \(.when(!task.isEmpty, "<code class=\"id\">\(.cut(info.id, to: 60))</code>"))
             \(.labels(run.labels))</div></div></th>
             \(.cell("State", run.stateMark))\(.cell("Name",  "\(info.agent)"))

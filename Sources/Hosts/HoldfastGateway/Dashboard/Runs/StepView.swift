@@ -9,7 +9,7 @@ struct StepView: Sendable {
     var span: Duration { .microseconds(max(1, end.microseconds - start.microseconds)) }
 
     /// A link to an entry of the journal, which has the whole text.
-    func link(_ entry: Int) -> Markup { "<a href=\"/runs/\(run.inPath)/entries/\(entry)\">Show all</a>" }
+    func link(_ entry: Int) -> Markup { "<a href=\"/runs/\(run.pathPart)/entries/\(entry)\">Show all</a>" }
 
     func markup(_ step: RunStep) -> Markup {
         let took = Duration.microseconds(max(0, (step.ended ?? end).microseconds - step.began.microseconds))
