@@ -99,7 +99,10 @@ extension JSONValue {
         }
     }
 
-    private static func write(_ text: String, to output: inout [UInt8]) {
+    /// Appends a text in quotes.
+    /// - Parameter hasAllShortEscapes: Whether to write `\b` and `\f`, as the payloads of jobs have them. The digests
+    ///   of runs rest on the long forms.
+    package static func write(_ text: String, to output: inout [UInt8], hasAllShortEscapes: Bool = false) {
         output.append(UInt8(ascii: "\""))
         defer { output.append(UInt8(ascii: "\"")) }
         var text = text
@@ -109,14 +112,16 @@ extension JSONValue {
             while start < bytes.count {
                 let end: Int = bytes.endOfPlainText(from: start)
                 output += bytes.part(start..<end)
-                if end < bytes.count { output += escape(bytes[end]).utf8 }
+                if end < bytes.count { output += escape(bytes[end], hasAllShortEscapes).utf8 }
                 start = end + 1
             }
         }
     }
 
-    private static func escape(_ byte: UInt8) -> String {
+    private static func escape(_ byte: UInt8, _ hasAllShortEscapes: Bool) -> String {
         switch byte {
+        case 0x08 where hasAllShortEscapes: "\\b"
+        case 0x0C where hasAllShortEscapes: "\\f"
         case UInt8(ascii: "\n"): "\\n"
         case UInt8(ascii: "\r"): "\\r"
         case UInt8(ascii: "\t"): "\\t"

@@ -1,14 +1,13 @@
-import Foundation
+import HoldfastJSON
 
 /// The lists in the fields of RQ's records. They are JSON arrays, whichever serializer RQ uses.
 enum JSONList {
-    /// Empty if `json` is not an array of texts.
-    static func texts(_ json: String) -> [String] { (try? parse(json)) ?? [] }
+    /// Empty if `json` is not an array.
+    static func texts(_ json: String) -> [String] { elements(json).compactMap(\.string) }
 
-    /// Whole numbers, rounded. Empty if `json` is not an array of numbers.
+    /// Whole numbers, rounded. Empty if `json` is not an array.
     static func integers(_ json: String) -> [Int] {
-        let numbers: [Double] = (try? parse(json)) ?? []
-        return numbers.compactMap { Int(exactly: $0.rounded()) }
+        elements(json).compactMap { Double($0.text).flatMap { Int(exactly: $0.rounded()) } }
     }
 
     static func write(_ numbers: [Int64]) -> String { "[\(numbers.map(String.init).joined(separator: ", "))]" }
@@ -18,8 +17,7 @@ enum JSONList {
         "[\(texts.map { "\"\($0)\"" }.joined(separator: ", "))]"
     }
 
-    private static func parse<Element: Decodable>(_ json: String) throws -> [Element] {
-        guard !json.isEmpty else { return [] }
-        return try JSONDecoder.rq.decode([Element].self, from: Data(json.utf8))
+    private static func elements(_ json: String) -> [JSONValue] {
+        json.isEmpty ? [] : (try? JSONValue(text: json))?.array ?? []
     }
 }

@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastJSON
 import HoldfastRuntime
 
@@ -14,9 +13,9 @@ extension JobPayload {
     /// - Throws: ``JobsError`` with `unreadable` if the payload does not have RQ's form.
     public func call() throws(JobsError) -> Call {
         _ = try function()
-        // Foundation checks the syntax. Then it is easy to find the four elements.
-        guard let whole = try? JSONSerialization.jsonObject(with: Data(json)) as? [Any], whole.count == 4,
-            whole[2] is [Any], whole[3] is [String: Any], let parts = JSONParts.elements(json[...]), parts.count == 4
+        // Our reader checks the syntax. Then it is easy to find the four elements.
+        guard let whole = JSONValue(keepingDigits: json)?.array, whole.count == 4, whole[2].array != nil,
+            whole[3].object != nil, let parts = JSONParts.elements(json[...]), parts.count == 4
         else {
             do throws(TextError) { try JSONSyntax.check(String(decoding: json, as: UTF8.self)) } catch {
                 throw JobsError(.unreadable, "the job's data cannot be read as JSON: \(error)")

@@ -1,3 +1,4 @@
+import HoldfastJSON
 import Foundation
 
 extension JobPayload {

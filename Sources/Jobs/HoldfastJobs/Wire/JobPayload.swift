@@ -44,10 +44,11 @@ public struct JobPayload: Sendable, Hashable {
     ///   - keywordsJSON: A JSON object, or nil for none.
     public init(function: String, argumentsJSON: [String], keywordsJSON: String? = nil) throws(JobsError) {
         for text in argumentsJSON {
-            _ = try Self.parse(text, as: "the argument", hint: " (a text needs its quotes: '\"text\"')")
+            try Self.check(text, as: "the argument", hint: " (a text needs its quotes: '\"text\"')")
         }
         if let keywordsJSON {
-            guard try Self.parse(keywordsJSON, as: "the text of the keyword arguments") is [String: Any] else {
+            try Self.check(keywordsJSON, as: "the text of the keyword arguments")
+            guard keywordsJSON.first(where: { !$0.isWhitespace }) == "{" else {
                 throw JobsError(.unreadable, "the keyword arguments \(keywordsJSON.prefix(80)) are not a JSON object")
             }
         }
@@ -171,20 +172,13 @@ public struct JobPayload: Sendable, Hashable {
     }
 
     /// - Parameter hint: What to say of a text that is not JSON, besides the place of the first mistake.
-    private static func parse(_ text: String, as what: String, hint: String = "") throws(JobsError) -> Any {
-        let bytes = Array(text.utf8)
-        if isTooDeep(bytes) { throw tooDeep(what) }
-        var reason = ""
-        // Foundation does not say where a mistake is, and accepts some that Python does not, such as `{"a": 1,}`.
-        do throws(TextError) { try JSONSyntax.check(text) } catch { reason = "\(error)" }
-        if reason.isEmpty {
-            if let flaw = JSONFlaw.find(in: bytes) { throw JobsError(.unreadable, "\(flaw)") }
-            do { return try JSONSerialization.jsonObject(with: Data(bytes), options: .fragmentsAllowed) } catch {
-                reason = "\(error)"
-            }
+    private static func check(_ text: String, as what: String, hint: String = "") throws(JobsError) {
+        try checkDepth(of: text, as: what)
+        do throws(TextError) { try JSONSyntax.check(text) } catch {
+            let isWord = text.first?.isLetter == true
+            throw JobsError(.unreadable, "\(what) \(text.prefix(80)) is not JSON\(isWord ? hint : ""): \(error)")
         }
-        let isWord = text.first?.isLetter == true
-        throw JobsError(.unreadable, "\(what) \(text.prefix(80)) is not JSON\(isWord ? hint : ""): \(reason)")
+        if let flaw = JSONFlaw.find(in: Array(text.utf8)) { throw JobsError(.unreadable, "\(flaw)") }
     }
 }
 

@@ -20,7 +20,7 @@ package struct JSONLayout: Sendable, Hashable, Codable {
                 open.append(orders.count)
                 orders.append([])
             case "}": _ = open.popLast()
-            case ":": if let object = open.last { orders[object].append(JSONSource.name(previous)) }
+            case ":": if let object = open.last { orders[object].append(JSONParts.text(previous) ?? "") }
             case "-", "0"..."9":
                 let number = String(decoding: token, as: UTF8.self)
                 guard Int64(number) == nil, (try? JSONValue(text: number))?.text != number else { break }

@@ -10,33 +10,15 @@ package struct JSONSource: Sendable {
     package var text: String { String(decoding: Array(tokens.joined()), as: UTF8.self) }
 
     package subscript(name: String) -> JSONSource? {
-        let parts = parts(inside: "{")
-        return stride(from: 1, to: parts.count, by: 2).first { Self.name(parts[$0 - 1].bytes) == name }
-            .map { parts[$0] }
+        parts(inside: "{").lazy.compactMap(JSONParts.member).first { $0.name == name }.map {
+            JSONSource(part: $0.value)
+        }
     }
 
-    package var elements: [JSONSource] { parts(inside: "[") }
+    package var elements: [JSONSource] { parts(inside: "[").map(JSONSource.init(part:)) }
 
-    /// The elements of an array, or the names and the values of an object in turn.
-    private func parts(inside bracket: Unicode.Scalar) -> [JSONSource] {
-        var parts: [JSONSource] = []
-        var depth = 0
-        var start = bytes.startIndex
-        for token in tokens {
-            let sign = Unicode.Scalar(token[token.startIndex])
-            if depth == 0, sign != bracket { break }
-            if depth == 1 { start = token.startIndex }
-            switch sign {
-            case "{", "[":
-                depth += 1
-                continue
-            case ",", ":": continue
-            case "}", "]": depth -= 1
-            default: break
-            }
-            if depth == 1 { parts.append(JSONSource(part: bytes[start..<token.endIndex])) }
-        }
-        return parts
+    private func parts(inside bracket: Unicode.Scalar) -> [ArraySlice<UInt8>] {
+        bytes.first { $0 > 0x20 } == UInt8(ascii: bracket) ? JSONParts.elements(bytes) ?? [] : []
     }
 
     /// Each string, number, word and sign.
@@ -56,8 +38,6 @@ package struct JSONSource: Sendable {
             return bytes[start..<place]
         }
     }
-
-    static func name(_ token: ArraySlice<UInt8>) -> String { (try? JSONValue(bytes: Array(token)))?.string ?? "" }
 
     private static func isSign(_ byte: UInt8) -> Bool { "{}[],:".utf8.contains(byte) }
 }

@@ -1,4 +1,3 @@
-import Foundation
 
 /// Finds the parts of a valid JSON text without decoding them. So the arguments of a call keep every digit that the
 /// producer wrote, and cost nothing.
@@ -13,7 +12,7 @@ package enum JSONParts {
         var (depth, isText, start, index) = (0, false, open + 1, open)
         func close() {
             let part = trim(json[start..<index])
-            if !part.isEmpty || !parts.isEmpty { parts.append(part) }
+            if !part.isEmpty { parts.append(part) }
         }
         while index < json.endIndex {
             let byte = json[index]
@@ -39,7 +38,7 @@ package enum JSONParts {
     }
 
     /// The name and value of an object's member; nil if it is not one.
-    static func member(_ json: ArraySlice<UInt8>) -> (name: String, value: ArraySlice<UInt8>)? {
+    package static func member(_ json: ArraySlice<UInt8>) -> (name: String, value: ArraySlice<UInt8>)? {
         guard json.first == UInt8(ascii: "\"") else { return nil }
         var index = json.startIndex + 1
         while index < json.endIndex, json[index] != UInt8(ascii: "\"") {
@@ -51,9 +50,9 @@ package enum JSONParts {
     }
 
     /// The content of a JSON string; nil if it is not one.
-    static func text(_ json: ArraySlice<UInt8>) -> String? {
+    package static func text(_ json: ArraySlice<UInt8>) -> String? {
         guard json.count >= 2, json.first == UInt8(ascii: "\""), json.last == UInt8(ascii: "\"") else { return nil }
-        if json.contains(UInt8(ascii: "\\")) { return try? JSONDecoder.rq.decode(String.self, from: Data(json)) }
+        if json.contains(UInt8(ascii: "\\")) { return (try? JSONValue(bytes: Array(json)))?.string }
         return String(decoding: json.dropFirst().dropLast(), as: UTF8.self)
     }
 
