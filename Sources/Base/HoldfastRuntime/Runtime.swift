@@ -69,10 +69,3 @@ extension Runtime {
         }
     }
 }
-
-extension Runtime {
-    /// The instant at which the wall clock will show this time, unless somebody sets it.
-    package func instant(of time: WallTime) -> Instant {
-        now.advanced(by: .microseconds(max(0, time.microseconds - wallTime.microseconds)))
-    }
-}

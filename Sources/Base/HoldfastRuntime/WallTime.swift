@@ -12,5 +12,10 @@ public struct WallTime: Sendable, Hashable, Comparable, Codable {
         WallTime(microseconds: microseconds.addingReportingOverflow(span.nanoseconds / 1000).partialValue)
     }
 
+    /// The time that has passed since `earlier`. Zero if that is in fact later, because clocks differ and are set.
+    package func duration(since earlier: WallTime) -> Duration {
+        .microseconds(max(0, microseconds - earlier.microseconds))
+    }
+
     public static func < (left: WallTime, right: WallTime) -> Bool { left.microseconds < right.microseconds }
 }

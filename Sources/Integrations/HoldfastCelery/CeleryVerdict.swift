@@ -17,7 +17,7 @@ enum CeleryVerdict: Sendable, Hashable {
         case .failed(let reason)?: self = .failed(.refused("\(task.name): \(reason)"))
         case .interrupted(let reason)?: self = .failed(.outcomeUnknown("\(task.name): \(reason)"))
         case nil:
-            let age = Duration.microseconds(max(0, now.microseconds - progress.sent.microseconds))
+            let age = now.duration(since: progress.sent)
             if age > task.options.patience {
                 self = .failed(
                     .outcomeUnknown(

@@ -259,7 +259,7 @@ extension RunStatus {
 }
 
 extension WallTime {
-    func ago(_ now: WallTime) -> String { Duration.microseconds(max(0, now.microseconds - microseconds)).brief }
+    func ago(_ now: WallTime) -> String { now.duration(since: self).brief }
 }
 
 extension Duration {

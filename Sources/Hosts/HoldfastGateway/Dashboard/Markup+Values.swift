@@ -38,7 +38,7 @@ extension Markup {
     /// A time as people say it. Its exact value appears under the pointer.
     static func ago(_ time: WallTime?, _ now: WallTime) -> Markup {
         guard let time else { return "" }
-        let span = Duration.microseconds(max(0, now.microseconds - time.microseconds))
+        let span = now.duration(since: time)
         return "<time datetime=\"\(time.exact)\" title=\"\(time.exact)\">\(span.short) ago</time>"
     }
 

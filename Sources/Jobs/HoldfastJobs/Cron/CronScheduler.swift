@@ -116,7 +116,7 @@ public struct CronScheduler: Sendable {
         if ticks > 0 { return .zero }
         guard let next = parts[1].text.flatMap(CronTable.time) else { return Self.patience }
         // One millisecond more, so that the entry is due by then.
-        return min(.microseconds(max(0, next.microseconds - now.microseconds)) + .milliseconds(1), Self.patience)
+        return min(next.duration(since: now) + .milliseconds(1), Self.patience)
     }
 
     private func tick(_ entry: StoredCronEntry, of table: JobPartition, due: WallTime, now: WallTime)

@@ -38,7 +38,9 @@ package final class StepChannel: Sendable {
 
     package var hasEnded: Bool { sequencer.withLock { $0.hasEnded } }
 
-    var deadline: Instant? { sequencer.withLock { $0.deadline }.map(runtime.instant) }
+    var deadline: Instant? {
+        sequencer.withLock { $0.deadline }.map { runtime.now.advanced(by: $0.duration(since: runtime.wallTime)) }
+    }
 
     package func post(_ message: CodeMessage) {
         change { $0.receive(message, now: runtime.wallTime) }

@@ -126,8 +126,6 @@ extension ExecutorStateMachine {
             self.wallTime = wallTime
         }
 
-        func instant(of time: WallTime) -> Instant {
-            now.advanced(by: .microseconds(max(0, time.microseconds - wallTime.microseconds)))
-        }
+        func instant(of time: WallTime) -> Instant { now.advanced(by: time.duration(since: wallTime)) }
     }
 }

@@ -26,7 +26,7 @@ extension RunStore {
     }
 
     private func cancel(_ run: String, at deadline: WallTime, _ stop: RunStop) async throws {
-        try await client.runtime.sleep(until: client.runtime.instant(of: deadline))
+        try await client.runtime.sleep(for: deadline.duration(since: client.runtime.wallTime))
         while (try? await cancel(run, reason: Self.lateReason, by: "")) == nil {
             try await client.runtime.sleep(for: .milliseconds(500))
         }

@@ -12,8 +12,8 @@ struct StepView: Sendable {
     func link(_ entry: Int) -> Markup { "<a href=\"/runs/\(run.pathPart)/entries/\(entry)\">Show all</a>" }
 
     func markup(_ step: RunStep) -> Markup {
-        let took = Duration.microseconds(max(0, (step.ended ?? end).microseconds - step.began.microseconds))
-        let offset = Duration.microseconds(max(0, step.began.microseconds - start.microseconds))
+        let took = (step.ended ?? end).duration(since: step.began)
+        let offset = step.began.duration(since: start)
         let notes = Markup(step.notes) { " <span class=\"note\">\(.cut($0, to: 200))</span>" }
         let subject: Markup = step.subject.isEmpty ? "" : "<b>\(.cut(step.subject, to: 100))</b> "
         let result: Markup = step.result.map { " <span class=\"result\">\(.cut($0, to: 200))</span>" } ?? ""
