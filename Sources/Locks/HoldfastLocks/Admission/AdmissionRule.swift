@@ -30,6 +30,18 @@ enum AdmissionRule {
         /// Nothing says that this server is meant to have the place. Only an operator gives it.
         case stranger(String)
         case foreign(String)
+
+        /// Why the node does not vote. Nil if it does.
+        var reason: String? {
+            switch self {
+            case .voting: nil
+            case .admit: "the next client admits it"
+            case .notice: "it is blank, and no client has noticed it yet"
+            case .succeed: "it may have forgotten leases, and no client has begun its wait yet"
+            case .superseded: AdmissionRule.supersededReason
+            case .wait(let reason), .stranger(let reason), .foreign(let reason): reason
+            }
+        }
     }
 
     /// The facts about a node that the rule looks at.

@@ -57,15 +57,7 @@ struct Diagnostician {
         node.isCounted = facts.census?.isComplete ?? false
         node.floor = facts.record?.floor
         node.high = facts.record?.high
-        node.standing =
-            switch verdict {
-            case nil, .voting?: nil
-            case .admit?: "the next client admits it"
-            case .notice?: "it is blank, and no client has noticed it yet"
-            case .succeed?: "it may have forgotten leases, and no client has begun its wait yet"
-            case .superseded?: AdmissionRule.supersededReason
-            case .wait(let reason)?, .stranger(let reason)?, .foreign(let reason)?: reason
-            }
+        node.standing = verdict?.reason
         return node
     }
 }

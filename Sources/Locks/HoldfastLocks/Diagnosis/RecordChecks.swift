@@ -106,6 +106,7 @@ struct RecordChecks {
         guard let node = facts.forAdmission, let cluster else { return }
         let verdict = AdmissionRule.judge(node, cluster: cluster, peers: peers)
         self.verdict = verdict
+        let reason = verdict.reason ?? ""
         switch verdict {
         case .voting: findings.ok(.admission, "votes")
         case .foreign: break  // the finding about its record says why
@@ -115,12 +116,12 @@ struct RecordChecks {
                 why: "until then the cluster tolerates fewer failures", remedy: "Nothing, if clients run.")
         case .notice:
             findings.add(
-                .warning, .admission, "it is blank, and no client has noticed it yet",
+                .warning, .admission, reason,
                 why: "only then its wait of \(AdmissionRule.neededMemory(in: cluster).roundedUpSeconds) s begins",
                 remedy: "Nothing, if clients run.")
         case .succeed:
             findings.add(
-                .warning, .admission, "it may have forgotten leases, and no client has begun its wait yet",
+                .warning, .admission, reason,
                 why: "it does not vote, so the cluster tolerates fewer failures", remedy: "Nothing, if clients run.")
         case .superseded:
             findings.add(
@@ -130,12 +131,12 @@ struct RecordChecks {
                 remedy: "Give all clients the address of the other server, and stop this one. If the other one is "
                     + "gone, admit this one again.",
                 command: admitting(in: cluster))
-        case .stranger(let reason):
+        case .stranger:
             findings.add(
                 .error, .identity, reason, why: "it does not vote, so the cluster tolerates fewer failures",
                 remedy: "Correct the address. If this server is meant to replace the node, admit it.",
                 command: admitting(in: cluster))
-        case .wait(let reason):
+        case .wait:
             let left = waits.map { ", \($0.roundedUpSeconds) s from now" } ?? ""
             findings.add(
                 .warning, .admission, reason + left, why: "it does not vote, so the cluster tolerates fewer failures",
