@@ -32,43 +32,38 @@ enum EffectSchemas {
             .optional("until", .string(length: 1...40)),
         ], free: [context, .init(name: "effects", kind: .array, description: "The ids of effects, instead.")])
 
-    private static let text: JSONValue = ["type": "string"]
     private static let optionalText: JSONValue = ["type": ["string", "null"]]
-    private static let texts: JSONValue = list(text)
+    private static let texts: JSONValue = .list(of: .anyText)
 
-    private static let effect: JSONValue = object(
+    private static let effect: JSONValue = .record(
         "Effect",
         [
-            "id": text, "run": text, "agent": text, "context": ["type": "object"], "tool": text,
+            "id": .anyText, "run": .anyText, "agent": .anyText, "context": ["type": "object"], "tool": .anyText,
             "at": ["type": "number", "description": "Seconds since 1970."], "arguments": [:], "result": [:],
             "state": ["type": "string", "description": "done, in_flight, unknown, undone or held."], "approvers": texts,
             "started_runs": texts, "has_undo": ["type": "boolean"],
         ])
 
-    static let page: JSONValue = object("EffectPage", ["effects": list(effect), "next": optionalText])
-    static let change: JSONValue = object(
+    static let page: JSONValue = .record("EffectPage", ["effects": .list(of: effect), "next": optionalText])
+    static let change: JSONValue = .record(
         "ControlChange",
         [
-            "in_flight": list(effect), "warnings": texts, "released": list(effect),
+            "in_flight": .list(of: effect), "warnings": texts, "released": .list(of: effect),
             "previous": ["type": ["object", "null"]],
         ])
-    static let started: JSONValue = object("StartedUndo", ["run": text])
-    static let status: JSONValue = object(
+    static let started: JSONValue = .record("StartedUndo", ["run": .anyText])
+    static let status: JSONValue = .record(
         "Controls",
         [
-            "switches": list(["type": "object"]), "caps": list(["type": "object"]), "held_runs": ["type": "integer"],
-            "warnings": texts, "held": list(effect),
+            "switches": .list(of: ["type": "object"]), "caps": .list(of: ["type": "object"]),
+            "held_runs": ["type": "integer"],
+            "warnings": texts, "held": .list(of: effect),
         ])
-    static let plan: JSONValue = object(
+    static let plan: JSONValue = .record(
         "UndoPlan",
-        ["id": text, "items": list(object("UndoItem", ["effect": effect, "action": text, "reason": text]))])
-
-    private static func list(_ items: JSONValue) -> JSONValue { ["type": "array", "items": items] }
-
-    private static func object(_ title: String, _ members: [String: JSONValue]) -> JSONValue {
         [
-            "title": .string(title), "type": "object", "required": .texts(members.keys.sorted()),
-            "properties": .object(members),
-        ]
-    }
+            "id": .anyText,
+            "items": .list(of: .record("UndoItem", ["effect": effect, "action": .anyText, "reason": .anyText])),
+        ])
+
 }

@@ -20,7 +20,8 @@ extension GatewayServices {
             Endpoint(
                 .get, "/v1/jobs/{job}", .read, group: "jobs", name: "get_job",
                 "Shows a job. With `wait` it answers when the job has ended, or when that time has passed.",
-                parameters: [.wait], answers: [.json(JobDetails.schema, "The job."), .notModified], handle: showJob),
+                parameters: [.wait], answers: [.json(JobDetails.shape.schema, "The job."), .notModified],
+                handle: showJob),
             Endpoint(
                 .post, "/v1/jobs/{job}/cancel", .operate, group: "jobs", name: "cancel_job",
                 "Cancels a job that waits.",
@@ -48,12 +49,12 @@ extension GatewayServices {
                 .get, "/v1/queues", .read, group: "jobs", name: "list_queues", "Lists the queues.",
                 answers: [
                     .json(
-                        .list("QueueList", "queues", of: JobsOverview.QueueInfo.schema), "The queues, by name.")
+                        .list("QueueList", "queues", of: JobsOverview.QueueInfo.shape.schema), "The queues, by name.")
                 ]
             ) { call in
                 let queues: [JobsOverview.QueueInfo] = try await JobsOverview.read(store, keys: keys).queues
                     .filter { call.caller.limits.allows(.queue, $0.name) }
-                return Response(json: ["queues": .array(queues.map(\.json))])
+                return Response(json: ["queues": .array(queues.map(JobsOverview.QueueInfo.shape.json))])
             }.applyingLimits,
         ]
     }
@@ -75,9 +76,7 @@ extension GatewayServices {
             .init(name: "keywords", kind: .object, description: "Named arguments."),
         ])
 
-    private static let enqueuedSchema: JSONValue = [
-        "title": "EnqueuedJob", "type": "object", "required": ["id"], "properties": ["id": ["type": "string"]],
-    ]
+    private static let enqueuedSchema: JSONValue = .record("EnqueuedJob", ["id": .anyText])
 
     @Sendable private func enqueue(_ call: Call) async throws -> Response {
         let body = call.body
@@ -138,6 +137,7 @@ extension GatewayServices {
                 details = try await jobs.details(of: id)
             }
         }
-        return Response(json: details.json, polledBy: call.request, isFinal: details.job.status.isFinal)
+        return Response(
+            json: JobDetails.shape.json(details), polledBy: call.request, isFinal: details.job.status.isFinal)
     }
 }

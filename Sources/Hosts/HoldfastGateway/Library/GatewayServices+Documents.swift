@@ -20,22 +20,27 @@ extension GatewayServices {
             Endpoint(
                 .get, "/v1/collections/{collection}/documents", .read, group: "documents", name: "list_documents",
                 "Lists the documents of a collection.",
-                answers: [.json(.list("DocumentList", "documents", of: DocumentInfo.schema), "The documents.")]
-            ) { call in Response(json: ["documents": .array(try await collection(call).documents().map(\.json))]) },
+                answers: [.json(.list("DocumentList", "documents", of: DocumentInfo.shape.schema), "The documents.")]
+            ) { call in
+                Response(json: [
+                    "documents": .array(try await collection(call).documents().map(DocumentInfo.shape.json))
+                ])
+            },
             Endpoint(
                 .put, document, .run, group: "documents", name: "add_document",
                 "Adds a document, or replaces it, and indexes it. A missing collection is made.", body: .document,
-                answers: [.json(DocumentInfo.schema, "A search finds the document now.")]
+                answers: [.json(DocumentInfo.shape.schema, "A search finds the document now.")]
             ) { call in
                 let collection: DocumentCollection = try await openLibrary().collection(call["collection"])
-                return Response(json: try await collection.add(call.bytes, as: call["document"]).json)
+                return Response(
+                    json: DocumentInfo.shape.json(try await collection.add(call.bytes, as: call["document"])))
             },
             Endpoint(
                 .get, document, .read, group: "documents", name: "get_document", "Shows the state of a document.",
-                answers: [.json(DocumentInfo.schema, "The document.")]
+                answers: [.json(DocumentInfo.shape.schema, "The document.")]
             ) { call in
                 guard let info = try await collection(call).document(call["document"]) else { throw noDocument(call) }
-                return Response(json: info.json)
+                return Response(json: DocumentInfo.shape.json(info))
             },
             Endpoint(
                 .delete, document, .run, group: "documents", name: "remove_document", "Removes a document.",
@@ -51,11 +56,11 @@ extension GatewayServices {
                     .init(name: "q", schema: .string(length: 1...2000, description: "The question."), isRequired: true),
                     .init(name: "document", schema: .string(length: 1...4096, description: "Searches only this one.")),
                     .init(name: "limit", schema: .integer(1...Int64(DocumentCollection.mostPassages), default: 8)),
-                ], answers: [.json(.list("PassageList", "passages", of: Passage.schema), "The best come first.")]
+                ], answers: [.json(.list("PassageList", "passages", of: Passage.shape.schema), "The best come first.")]
             ) { call in
                 let passages: [Passage] = try await collection(call).search(
                     call.text("q") ?? "", limit: call.integer("limit") ?? 8, in: call.text("document"))
-                return Response(json: ["passages": .array(passages.map(\.json))])
+                return Response(json: ["passages": .array(passages.map(Passage.shape.json))])
             },
         ]
     }
@@ -82,40 +87,23 @@ extension GatewayServices {
 }
 
 extension DocumentInfo {
-    fileprivate var json: JSONValue {
-        .members([
-            "name": .string(name), "title": JSONValue(title), "state": .string(state.rawValue),
-            "problem": JSONValue(problem), "remark": JSONValue(remark), "parts": JSONValue(parts),
-            "bytes": .integer(bytes), "uploaded": JSONValue(uploaded),
-        ])
-    }
-
-    fileprivate static let schema: JSONValue = [
-        "title": "Document", "type": "object", "required": ["name", "state", "parts", "bytes", "uploaded"],
-        "properties": [
-            "name": ["type": "string"], "title": ["type": "string"],
-            "state": ["type": "string", "enum": ["waiting", "indexed", "failed"]],
-            "problem": ["type": "string", "description": "Why it could not be indexed."],
-            "remark": ["type": "string", "description": "What the index lacks."], "parts": ["type": "integer"],
-            "bytes": ["type": "integer"], "uploaded": ["type": "string", "format": "date-time"],
+    fileprivate static let shape = AnswerShape<Self>(
+        "Document",
+        required: [
+            .init("name", \.name), .init("state", \.state.rawValue, schema: .choice(["waiting", "indexed", "failed"])),
+            .init("parts", \.parts), .init("bytes", { Int($0.bytes) }), .init("uploaded", \.uploaded),
         ],
-    ]
+        optional: [
+            .init("title", \.title), .init("problem", \.problem, "Why it could not be indexed."),
+            .init("remark", \.remark, "What the index lacks."),
+        ])
 }
 
 extension Passage {
-    fileprivate var json: JSONValue {
-        .members([
-            "document": .string(document), "title": JSONValue(title), "heading": .string(heading),
-            "page": JSONValue(page), "line": JSONValue(line), "text": .string(text), "score": .number(score),
-        ])
-    }
-
-    fileprivate static let schema: JSONValue = [
-        "title": "Passage", "type": "object", "required": ["document", "heading", "text", "score"],
-        "properties": [
-            "document": ["type": "string"], "title": ["type": "string"], "heading": ["type": "string"],
-            "page": ["type": "integer"], "line": ["type": "integer"], "text": ["type": "string"],
-            "score": ["type": "number"],
+    fileprivate static let shape = AnswerShape<Self>(
+        "Passage",
+        required: [
+            .init("document", \.document), .init("heading", \.heading), .init("text", \.text), .init("score", \.score),
         ],
-    ]
+        optional: [.init("title", \.title), .init("page", \.page), .init("line", \.line)])
 }

@@ -15,21 +15,21 @@ extension GatewayServices {
                     .init(name: "q", schema: .string(length: 1...2000, description: "Finds the facts that fit best.")),
                     .init(name: "after", schema: .string(description: "The last name of the previous page.")),
                     .init(name: "limit", schema: .integer(1...100, default: 100)),
-                ], answers: [.json(.list("FactList", "facts", of: Fact.schema), "The facts.")]
+                ], answers: [.json(.list("FactList", "facts", of: Fact.shape.schema), "The facts.")]
             ) { call in
                 let (memory, limit): (Memory, Int) = (try await memory(call), call.integer("limit") ?? 100)
                 let facts: [Fact] =
                     if let question = call.text("q") { try await memory.search(question, limit: limit) } else {
                         try await memory.list(after: call.text("after") ?? "", limit: limit)
                     }
-                return Response(json: ["facts": .array(facts.map(\.json))])
+                return Response(json: ["facts": .array(facts.map(Fact.shape.json))])
             },
             Endpoint(
                 .get, fact, .read, group: "memory", name: "get_fact", "Reads a fact.",
-                answers: [.json(Fact.schema, "The fact.")]
+                answers: [.json(Fact.shape.schema, "The fact.")]
             ) { call in
                 guard let fact = try await memory(call).get(call["fact"]) else { throw noFact(call) }
-                return Response(json: fact.json)
+                return Response(json: Fact.shape.json(fact))
             },
             Endpoint(
                 .put, fact, .run, group: "memory", name: "put_fact",
@@ -42,12 +42,12 @@ extension GatewayServices {
                             .integer(
                                 1...Int64.max, description: "That of the fact that is replaced. None for a new fact.")),
                         .optional("ttlSeconds", .integer(1...3_153_600_000, description: "When it is forgotten.")),
-                    ])), answers: [.json(Fact.schema, "The fact, with its new revision.")]
+                    ])), answers: [.json(Fact.shape.schema, "The fact, with its new revision.")]
             ) { call in
                 let fact: Fact = try await memory(call).put(
                     call["fact"], call.body["text"]?.string ?? "", replacing: call.body["revision"]?.integer,
                     ttl: call.body["ttlSeconds"]?.integer.map { .seconds($0) })
-                return Response(json: fact.json)
+                return Response(json: Fact.shape.json(fact))
             },
             Endpoint(
                 .delete, fact, .run, group: "memory", name: "delete_fact", "Forgets a fact.",
@@ -72,18 +72,11 @@ extension GatewayServices {
 }
 
 extension Fact {
-    fileprivate var json: JSONValue {
-        .members([
-            "name": .string(name), "text": .string(text), "revision": .integer(revision),
-            "written": JSONValue(written), "expires": JSONValue(expires),
-        ])
-    }
-
-    fileprivate static let schema: JSONValue = [
-        "title": "Fact", "type": "object", "required": ["name", "text", "revision", "written"],
-        "properties": [
-            "name": ["type": "string"], "text": ["type": "string"], "revision": ["type": "integer"],
-            "written": ["type": "string", "format": "date-time"], "expires": ["type": "string", "format": "date-time"],
+    fileprivate static let shape = AnswerShape<Self>(
+        "Fact",
+        required: [
+            .init("name", \.name), .init("text", \.text), .init("revision", { Int($0.revision) }),
+            .init("written", \.written),
         ],
-    ]
+        optional: [.init("expires", \.expires)])
 }

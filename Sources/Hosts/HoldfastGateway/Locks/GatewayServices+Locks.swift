@@ -29,12 +29,12 @@ extension GatewayServices {
                 .get, "/v1/locks/{name}", .read, group: "locks", name: "get_lock", "Shows who holds a lock.",
                 answers: [
                     .json(
-                        .list("HolderList", "holders", of: Self.holderSchema),
+                        .list("HolderList", "holders", of: Self.holder.schema),
                         "The holders: none, one, or several readers.")
                 ]
             ) { call in
                 let held = try await lockCluster.cluster.holders(of: LockName(call["name"]), withWaiters: false)
-                return Response(json: ["holders": .array(held.locks.filter(\.isHeld).map(Self.json))])
+                return Response(json: ["holders": .array(held.locks.filter(\.isHeld).map(Self.holder.json))])
             },
         ]
     }
@@ -54,22 +54,13 @@ extension GatewayServices {
         ],
     ]
 
-    private static let holderSchema: JSONValue = [
-        "title": "Holder", "type": "object", "required": ["mode"],
-        "properties": [
-            "label": ["type": "string", "description": "The client's machine and process."],
-            "mode": ["type": "string"], "token": ["type": "integer"], "remainingSeconds": ["type": "number"],
-        ],
-    ]
-
-    // Without the owner value, which is a part of the handle.
-    private static func json(_ lock: HeldLock) -> JSONValue {
-        .members([
-            "label": JSONValue(lock.label), "mode": .string(lock.mode.rawValue),
-            "token": lock.token.map { .integer($0.rawValue) },
-            "remainingSeconds": lock.remaining.map { .number($0.seconds) },
+    /// Without the owner value, which is a part of the handle.
+    private static let holder = AnswerShape<HeldLock>(
+        "Holder", required: [.init("mode", \.mode.rawValue)],
+        optional: [
+            .init("label", \.label, "The client's machine and process."),
+            .init("token", { $0.token.map { Int($0.rawValue) } }), .init("remainingSeconds", \.remaining?.seconds),
         ])
-    }
 
     var lockCluster: (cluster: LockCluster, leases: DetachedLeases) {
         get throws(Refusal) {

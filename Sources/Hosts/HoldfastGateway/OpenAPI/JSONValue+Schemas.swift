@@ -1,18 +1,36 @@
 import HoldfastAgents
 
 extension JSONValue {
-    /// The schema of an object that has one list.
-    /// - Parameters:
-    ///   - title: The name of the type in generated clients.
-    ///   - others: The schemas of further members, which may be missing.
-    static func list(
-        _ title: String, _ name: String, of element: JSONValue, others: [String: JSONValue] = [:]
-    ) -> JSONValue {
-        var properties: [String: JSONValue] = others
-        properties[name] = ["type": "array", "items": element]
-        return [
-            "title": .string(title), "type": "object", "required": [.string(name)], "properties": .object(properties),
+    static let anyText: JSONValue = ["type": "string"]
+    static let anyInteger: JSONValue = ["type": "integer"]
+    static let anyFlag: JSONValue = ["type": "boolean"]
+    static let anyObject: JSONValue = ["type": "object"]
+
+    /// The schema of an object.
+    /// - Parameter title: The name of the type in generated clients.
+    static func record(_ title: String, _ required: [String: JSONValue], optional: [String: JSONValue] = [:])
+        -> JSONValue
+    {
+        [
+            "title": .string(title), "type": "object", "required": .texts(required.keys.sorted()),
+            "properties": .object(required.merging(optional) { $1 }),
         ]
+    }
+
+    static func list(of element: JSONValue) -> JSONValue { ["type": "array", "items": element] }
+
+    static func choice(_ words: [String]) -> JSONValue { ["type": "string", "enum": .texts(words)] }
+
+    /// The schema of an object that has one list.
+    static func list(_ title: String, _ name: String, of element: JSONValue, others: [String: JSONValue] = [:])
+        -> JSONValue
+    {
+        record(title, [name: list(of: element)], optional: others)
+    }
+
+    /// This schema with a description.
+    func described(_ text: String) -> JSONValue {
+        .object((object ?? [:]).merging(["description": .string(text)]) { $1 })
     }
 
     /// Adds a reference to each schema that has a title, so that generated clients have one type for it. The schema

@@ -9,6 +9,9 @@ extension Response {
         self.init(json: json.bytes, status: status, headers: headers)
     }
 
+    /// An object without the members that have no value.
+    init(members: [String: JSONValue?]) { self.init(json: .object(members.compactMapValues { $0 })) }
+
     /// - Parameter json: The text of a JSON value.
     init(json: [UInt8], status: HTTPResponse.Status = .ok, headers: HTTPFields = [:]) {
         var headers = headers

@@ -71,46 +71,31 @@ extension GatewayServices {
     }
 
     var agentEndpoints: [Endpoint] {
-        [
+        let problem = JSONValue.anyText.described("Why the newest agent files are not used, but the ones before.")
+        return [
             Endpoint(
                 .get, "/v1/agents", .read, group: "runs", name: "list_agents",
                 "Lists the agents that clients can start. Empty for a gateway that starts runs of every name.",
                 answers: [
                     .json(
-                        [
-                            "title": "AgentList", "type": "object", "required": ["agents"],
-                            "properties": [
-                                "agents": ["type": "array", "items": OfferedAgent.schema],
-                                "problem": [
-                                    "type": "string",
-                                    "description": "Why the newest agent files are not used, but the ones before.",
-                                ],
-                            ],
-                        ], "The agents, by name.")
+                        .list("AgentList", "agents", of: OfferedAgent.shape.schema, others: ["problem": problem]),
+                        "The agents, by name.")
                 ]
             ) { call in
                 let offer = await agents() ?? AgentOffer(agents: [])
                 let limits: TokenLimits = call.caller.limits
-                return Response(
-                    json: .members([
-                        "agents": .array(offer.agents.filter { limits.allows(.agent, $0.name) }.map(\.json)),
-                        "problem": JSONValue(limits.isEmpty ? offer.problem : String?.none),
-                    ]))
+                let allowed = offer.agents.filter { limits.allows(.agent, $0.name) }
+                return Response(members: [
+                    "agents": .array(allowed.map(OfferedAgent.shape.json)),
+                    "problem": limits.isEmpty ? offer.problem?.answer : .none,
+                ])
             }.applyingLimits
         ]
     }
 }
 
 extension OfferedAgent {
-    fileprivate var json: JSONValue {
-        .members(["name": .string(name), "summary": .string(summary), "obstacle": JSONValue(obstacle)])
-    }
-
-    fileprivate static let schema: JSONValue = [
-        "title": "Agent", "type": "object", "required": ["name", "summary"],
-        "properties": [
-            "name": ["type": "string"], "summary": ["type": "string"],
-            "obstacle": ["type": "string", "description": "Why a run cannot begin now, and what to do."],
-        ],
-    ]
+    fileprivate static let shape = AnswerShape<Self>(
+        "Agent", required: [.init("name", \.name), .init("summary", \.summary)],
+        optional: [.init("obstacle", \.obstacle, "Why a run cannot begin now, and what to do.")])
 }

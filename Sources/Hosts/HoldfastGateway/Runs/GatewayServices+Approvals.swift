@@ -14,7 +14,7 @@ extension GatewayServices {
                 answers: [
                     .json(
                         .list(
-                            "ApprovalList", "approvals", of: OpenApproval.schema,
+                            "ApprovalList", "approvals", of: OpenApproval.shape.schema,
                             others: [
                                 "count": ["type": "integer", "description": "The matches on all pages."],
                                 "next": ["type": "string", "description": "Missing on the last page."],
@@ -22,11 +22,10 @@ extension GatewayServices {
                 ]
             ) { call in
                 let page: ApprovalPage = try await approvals(call, limit: call.integer("limit") ?? 100)
-                return Response(
-                    json: .members([
-                        "approvals": .array(page.open.map { $0.json(isBrief: call.isBrief) }),
-                        "count": JSONValue(page.count), "next": JSONValue(page.next),
-                    ]))
+                let approvals = page.open.map { OpenApproval.shape.json(($0, call.isBrief)) }
+                return Response(members: [
+                    "approvals": .array(approvals), "count": page.count.answer, "next": page.next?.answer,
+                ])
             }.applyingLimits.showingOwnRuns,
             Endpoint(
                 .post, "/v1/approvals/{approval}", .approve, group: "approvals", name: "answer_approval",

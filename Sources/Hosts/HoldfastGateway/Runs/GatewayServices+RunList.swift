@@ -20,7 +20,7 @@ extension GatewayServices {
                 answers: [
                     .json(
                         .list(
-                            "RunList", "runs", of: ListedRun.schema,
+                            "RunList", "runs", of: ListedRun.shape.schema,
                             others: [
                                 "next": next,
                                 "count": ["type": "integer", "description": "All matches, if an index tells it."],
@@ -30,23 +30,16 @@ extension GatewayServices {
                 let page: RunPage = try await list(
                     try Self.filter(call.text), for: call.caller, before: call.text("before"),
                     limit: call.integer("limit") ?? 50)
-                return Response(
-                    json: .members([
-                        "runs": .array(page.runs.map { $0.json(isBrief: call.isBrief) }), "next": JSONValue(page.next),
-                        "count": JSONValue(page.count),
-                    ]))
+                let found = page.runs.map { ListedRun.shape.json(($0, nil, call.isBrief)) }
+                return Response(members: [
+                    "runs": .array(found), "next": page.next?.answer, "count": page.count?.answer,
+                ])
             }.applyingLimits.showingOwnRuns,
             Endpoint(
                 .get, "/v1/run-count", .read, group: "runs", name: "count_runs",
                 "Counts the runs that match all parameters.",
                 parameters: RunFilter.parameters + [.init(name: "status", schema: Self.status)],
-                answers: [
-                    .json(
-                        [
-                            "title": "RunCount", "type": "object", "required": ["count"],
-                            "properties": ["count": ["type": "integer"]],
-                        ], "Their number.")
-                ]
+                answers: [.json(.record("RunCount", ["count": .anyInteger]), "Their number.")]
             ) { call in
                 guard let filter = try await narrowed(try Self.filter(call.text), for: call.caller) else {
                     return Response(json: ["count": 0])
@@ -56,8 +49,10 @@ extension GatewayServices {
             Endpoint(
                 .get, "/v1/failures", .read, group: "runs", name: "list_failures",
                 "Groups the failed and stopped runs by their reason. Numbers in a reason may differ.",
-                answers: [.json(.list("FailureList", "failures", of: RunFailure.schema), "The largest come first.")]
-            ) { _ in Response(json: ["failures": .array(try await runs.failures().map(\.json))]) },
+                answers: [
+                    .json(.list("FailureList", "failures", of: RunFailure.shape.schema), "The largest come first.")
+                ]
+            ) { _ in Response(json: ["failures": .array(try await runs.failures().map(RunFailure.shape.json))]) },
             Endpoint(
                 .post, "/v1/run-batches", .operate, group: "runs", name: "change_runs",
                 "Resumes, cancels or deletes the runs in `ids`, or up to \(RunBatch.mostRuns) that match `filter`.",
@@ -67,7 +62,7 @@ extension GatewayServices {
                         .optional("ids", .array(of: .string(length: 1...200), count: 0...RunBatch.mostRuns)),
                         .optional("filter", .object(RunFilter.properties + [.optional("status", Self.status)])),
                         .optional("before", .string(description: "`next` of the previous answer.")),
-                    ])), answers: [.json(RunBatch.schema, "What was done.")], handle: change
+                    ])), answers: [.json(RunBatch.shape.schema, "What was done.")], handle: change
             ).applyingLimits,
         ]
     }
@@ -85,14 +80,16 @@ extension GatewayServices {
         let action: RunBatch.Action = call.body["action"]?.string.flatMap(RunBatch.Action.init(rawValue:)) ?? .continue
         switch (call.body["ids"]?.array, call.body["filter"]) {
         case (let ids?, nil):
-            return Response(json: try await change(action, ids: ids.compactMap(\.string), by: call.caller).json)
+            return Response(
+                json: RunBatch.shape.json(try await change(action, ids: ids.compactMap(\.string), by: call.caller)))
         case (nil, let members?):
             let filter: RunFilter = try Self.filter { members[$0]?.string }
             guard filter != RunFilter() else {
                 throw Refusal(.unprocessableContent, "invalid", "body.filter: is empty, and would match all runs")
             }
             let before: String? = call.body["before"]?.string
-            return Response(json: try await change(action, matching: filter, before: before, by: call.caller).json)
+            let batch = try await change(action, matching: filter, before: before, by: call.caller)
+            return Response(json: RunBatch.shape.json(batch))
         default: throw Refusal(.unprocessableContent, "invalid", "body: needs either ids or filter")
         }
     }
@@ -111,39 +108,22 @@ extension GatewayServices {
 }
 
 extension RunFailure {
-    fileprivate var json: JSONValue {
-        .members(["key": .string(key), "reason": .string(reason), "count": JSONValue(count), "last": JSONValue(last)])
-    }
-
-    fileprivate static let schema: JSONValue = [
-        "title": "Failure", "type": "object", "required": ["key", "reason", "count", "last"],
-        "properties": [
-            "key": ["type": "string", "description": "`failure` of a filter."], "reason": ["type": "string"],
-            "count": ["type": "integer"], "last": ["type": "string", "format": "date-time"],
-        ],
-    ]
+    fileprivate static let shape = AnswerShape<Self>(
+        "Failure",
+        required: [
+            .init("key", \.key, "`failure` of a filter."), .init("reason", \.reason), .init("count", \.count),
+            .init("last", \.last),
+        ])
 }
 
 extension RunBatch {
-    fileprivate var json: JSONValue {
-        .members([
-            "done": .array(done.map { .string($0) }), "next": JSONValue(next),
-            "refused": .array(refused.map { ["id": .string($0.run), "reason": .string($0.reason)] }),
-        ])
-    }
-
-    fileprivate static let schema: JSONValue = [
-        "title": "RunBatch", "type": "object", "required": ["done", "refused"],
-        "properties": [
-            "done": ["type": "array", "items": ["type": "string"]],
-            "refused": [
-                "type": "array",
-                "items": [
-                    "title": "RefusedRun", "type": "object", "required": ["id", "reason"],
-                    "properties": ["id": ["type": "string"], "reason": ["type": "string"]],
-                ],
-            ],
-            "next": ["type": "string", "description": "More runs may match: repeat the request with it as `before`."],
-        ],
-    ]
+    fileprivate static let shape = AnswerShape<Self>(
+        "RunBatch",
+        required: [
+            .init("done", { JSONValue.texts($0.done) }, schema: .list(of: .anyText)),
+            .init(
+                "refused",
+                { JSONValue.array($0.refused.map { ["id": .string($0.run), "reason": .string($0.reason)] }) },
+                schema: .list(of: .record("RefusedRun", ["id": .anyText, "reason": .anyText]))),
+        ], optional: [.init("next", \.next, "More runs may match: repeat the request with it as `before`.")])
 }

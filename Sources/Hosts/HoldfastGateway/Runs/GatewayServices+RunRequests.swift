@@ -12,13 +12,13 @@ extension GatewayServices {
             Endpoint(
                 .get, "/v1/runs/{run}/published", .read, group: "runs", name: "list_published",
                 "Shows the newest value of each name that a workflow has published, also after its end.",
-                answers: [.json(Self.schema("PublishedValues", "values", ["type": "object"]), "The values, by name.")]
+                answers: [.json(.record("PublishedValues", ["values": .anyObject]), "The values, by name.")]
             ) { call in Response(json: ["values": .object(try await runs.published(by: call["run"]))]) }.showingOwnRuns,
             Endpoint(
                 .get, "/v1/runs/{run}/published/{name}", .read, group: "runs", name: "get_published",
                 "Shows the newest value of one name. With `wait` it waits for the first one.", parameters: [.wait],
                 answers: [
-                    .json(Self.schema("PublishedValue", "value", anything), "The value."),
+                    .json(.record("PublishedValue", ["value": anything]), "The value."),
                     .init(status: .noContent, description: "The run has not published this name yet."),
                 ], handle: showValue
             ).showingOwnRuns,
@@ -33,24 +33,13 @@ extension GatewayServices {
                 ], body: .anyJSON,
                 answers: [
                     .json(
-                        [
-                            "title": "RunReply", "type": "object", "required": ["key"],
-                            "properties": [
-                                "key": ["type": "string"], "answer": anything, "refusal": ["type": "string"],
-                            ],
-                        ], "The reply has either `answer` or `refusal`."),
+                        .record("RunReply", ["key": .anyText], optional: ["answer": anything, "refusal": .anyText]),
+                        "The reply has either `answer` or `refusal`."),
                     .init(
                         status: .accepted,
                         description: "There is no reply yet. Repeat the request with `key` as its Idempotency-Key.",
-                        content: ("application/json", Self.schema("OpenRequest", "key", ["type": "string"]))),
+                        content: ("application/json", .record("OpenRequest", ["key": .anyText]))),
                 ], handle: sendRequest),
-        ]
-    }
-
-    private static func schema(_ title: String, _ member: String, _ schema: JSONValue) -> JSONValue {
-        [
-            "title": .string(title), "type": "object", "required": [.string(member)],
-            "properties": .object([member: schema]),
         ]
     }
 

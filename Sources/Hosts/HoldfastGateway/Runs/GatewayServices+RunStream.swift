@@ -39,10 +39,8 @@ extension GatewayServices {
             ], body: .anyJSON,
             answers: [
                 .json(
-                    [
-                        "title": "SentEvent", "type": "object", "required": ["new"],
-                        "properties": ["new": ["type": "boolean"]],
-                    ], "`new` is false if the run already had an event with this name and key.")
+                    .record("SentEvent", ["new": .anyFlag]),
+                    "`new` is false if the run already had an event with this name and key.")
             ], handle: sendEvent)
         return [stream.showingOwnRuns, send]
     }

@@ -56,7 +56,7 @@ extension GatewayServices {
             Endpoint(
                 .get, "/v1/runs/{run}", .read, group: "runs", name: "get_run",
                 "Shows a run. With `wait` it answers when the run is over, or when that time has passed.",
-                parameters: [.wait], answers: [.json(ListedRun.schema, "The run."), .notModified], handle: show
+                parameters: [.wait], answers: [.json(ListedRun.shape.schema, "The run."), .notModified], handle: show
             ).showingOwnRuns,
             Endpoint(
                 .delete, "/v1/runs/{run}", .operate, group: "runs", name: "delete_run",
@@ -88,11 +88,8 @@ extension GatewayServices {
                 body: .json(BodySchema(properties: [.optional("reason", .string(length: 0...1000, default: ""))])),
                 answers: [
                     .json(
-                        [
-                            "title": "Cancellation", "type": "object", "required": ["active"],
-                            "properties": ["active": ["type": "boolean"]],
-                        ],
-                        "`active` is false if the run had already ended.")
+                        .record("Cancellation", ["active": .anyFlag]), "`active` is false if the run had already ended."
+                    )
                 ]
             ) { call in
                 let isActive = try await runs.cancel(
@@ -128,9 +125,7 @@ extension GatewayServices {
         ]
     }
 
-    private static let startedSchema: JSONValue = [
-        "title": "StartedRun", "type": "object", "required": ["id"], "properties": ["id": ["type": "string"]],
-    ]
+    private static let startedSchema: JSONValue = .record("StartedRun", ["id": .anyText])
 
     @Sendable private func startRun(_ call: Call) async throws -> Response {
         var (request, policy) = try await request(
@@ -183,9 +178,8 @@ extension GatewayServices {
         if found.info.status.isOver, case .finished(let last)? = try await runs.newest(of: run, limit: 1).last?.event {
             end = last
         }
-        return Response(
-            json: found.json(end: end, isBrief: call.isBrief), polledBy: call.request, isFinal: found.info.status.isOver
-        )
+        let json = ListedRun.shape.json((found, end, call.isBrief))
+        return Response(json: json, polledBy: call.request, isFinal: found.info.status.isOver)
     }
 
     func noRun(_ run: String) -> Refusal {

@@ -10,8 +10,10 @@ extension GatewayServices {
         [
             Endpoint(
                 .get, "/v1/schedules", .read, group: "runs", name: "list_schedules", "Lists the schedules of runs.",
-                answers: [.json(.list("ScheduleList", "schedules", of: RunSchedule.schema), "The schedules, by name.")]
-            ) { _ in Response(json: ["schedules": .array(try await runs.schedules().map(\.json))]) },
+                answers: [
+                    .json(.list("ScheduleList", "schedules", of: RunSchedule.shape.schema), "The schedules, by name.")
+                ]
+            ) { _ in Response(json: ["schedules": .array(try await runs.schedules().map(RunSchedule.shape.json))]) },
             Endpoint(
                 .put, "/v1/schedules/{schedule}", .operate, group: "runs", name: "put_schedule",
                 "Starts a run at each time of a schedule, while `holdfast cron run` runs.",
@@ -111,22 +113,11 @@ extension GatewayServices {
 }
 
 extension RunSchedule {
-    fileprivate var json: JSONValue {
-        .members([
-            "name": .string(name), "cron": .string(schedule.description), "zone": .string(schedule.zone),
-            "agent": .string(request.agent), "input": .string(request.input), "thread": JSONValue(request.thread),
-            "context": .object(request.context.values.mapValues { .string($0) }), "due": JSONValue(due),
-            "paused": .bool(isPaused),
-        ])
-    }
-
-    fileprivate static let schema: JSONValue = [
-        "title": "Schedule", "type": "object", "required": ["name", "cron", "zone", "agent", "input", "context"],
-        "properties": [
-            "name": ["type": "string"], "cron": ["type": "string"], "zone": ["type": "string"],
-            "agent": ["type": "string"], "input": ["type": "string"], "thread": ["type": "string"],
-            "context": ["type": "object"], "due": ["type": "string", "format": "date-time"],
-            "paused": ["type": "boolean"],
-        ],
-    ]
+    fileprivate static let shape = AnswerShape<Self>(
+        "Schedule",
+        required: [
+            .init("name", \.name), .init("cron", \.schedule.description), .init("zone", \.schedule.zone),
+            .init("agent", \.request.agent), .init("input", \.request.input),
+            .init("context", \.request.context.values, schema: .anyObject),
+        ], optional: [.init("thread", \.request.thread), .init("due", \.due), .init("paused", \.isPaused)])
 }

@@ -1,6 +1,5 @@
 import HTTPTypes
 import HoldfastAgents
-import HoldfastValues
 import Hummingbird
 
 /// The routes for the work that ended runs still owe. Its list may outlive a run, so it needs a token for all runs.
@@ -11,11 +10,11 @@ extension GatewayServices {
                 .get, "/v1/unfinished", .read, group: "runs", name: "list_unfinished",
                 "Lists the runs that have ended with unfinished work, the oldest first.",
                 parameters: [.init(name: "limit", schema: .integer(1...1000, default: 100))],
-                answers: [.json(.list("UnfinishedList", "runs", of: UnfinishedRun.schema), "The runs.")]
+                answers: [.json(.list("UnfinishedList", "runs", of: UnfinishedRun.shape.schema), "The runs.")]
             ) { call in
                 try call.caller.requireAllRuns()
                 let found = try await runs.effects.unfinished(limit: call.integer("limit") ?? 100)
-                return Response(json: ["runs": .array(found.map(\.restJSON))])
+                return Response(json: ["runs": .array(found.map(UnfinishedRun.shape.json))])
             },
             Endpoint(
                 .delete, "/v1/unfinished/{id}", .operate, group: "runs", name: "dismiss_unfinished",
@@ -33,21 +32,13 @@ extension GatewayServices {
 }
 
 extension UnfinishedRun {
-    fileprivate var restJSON: JSONValue {
-        [
-            "id": .string(id), "agent": .string(agent), "ended": .string(RQTime.format(ended)), "exists": .bool(exists),
-            "work": .array(work.map(\.json)),
-        ]
-    }
-
-    fileprivate static let schema: JSONValue = [
-        "title": "UnfinishedRun", "type": "object", "required": ["id", "agent", "ended", "exists", "work"],
-        "properties": [
-            "id": ["type": "string"], "agent": ["type": "string"], "ended": ["type": "string", "format": "date-time"],
-            "exists": ["type": "boolean", "description": "False if the run is deleted. Its work then has only kinds."],
-            "work": ["type": "array", "items": workSchema],
-        ],
-    ]
+    fileprivate static let shape = AnswerShape<Self>(
+        "UnfinishedRun",
+        required: [
+            .init("id", \.id), .init("agent", \.agent), .init("ended", \.ended),
+            .init("exists", \.exists, "False if the run is deleted. Its work then has only kinds."),
+            .init("work", { JSONValue.array($0.work.map(\.json)) }, schema: .list(of: workSchema)),
+        ])
 
     private static let workSchema: JSONValue = [
         "title": "UnfinishedWork", "type": "object", "required": ["kind", "tool", "arguments", "reason"],

@@ -1,39 +1,23 @@
+import HoldfastRuntime
 import HoldfastAgents
 
 extension ListedRun {
-    /// - Parameters:
-    ///   - end: For a run that is over.
-    ///   - isBrief: Leaves out the reason, which may name servers and paths.
-    func json(end: RunEnd? = nil, isBrief: Bool) -> JSONValue {
-        .members([
-            "id": .string(info.id), "status": .string(info.status.rawValue), "agent": .string(info.agent),
-            "thread": JSONValue(info.thread), "parent": JSONValue(info.parent), "created": JSONValue(info.created),
-            "updated": JSONValue(info.updated), "turns": JSONValue(info.turns),
-            "inputTokens": JSONValue(info.usage.input), "outputTokens": JSONValue(info.usage.output),
-            "labels": .object(labels.mapValues { .string($0) }), "startedBy": JSONValue(startedBy),
-            "cost": cost.map { .number($0) }, "text": JSONValue(end?.text),
-            "unfinished": unfinished.map { .integer(Int64($0)) },
-            "reason": JSONValue(isBrief ? String?.none : end?.reason ?? reason),
-        ])
-    }
-
-    static let schema: JSONValue = [
-        "title": "Run",
-        "type": "object",
-        "required": ["id", "status", "agent", "created", "updated", "turns", "inputTokens", "outputTokens"],
-        "properties": [
-            "id": ["type": "string"],
-            "status": ["type": "string", "enum": .array(RunStatus.allCases.map { .string($0.rawValue) })],
-            "agent": ["type": "string"], "thread": ["type": "string"], "parent": ["type": "string"],
-            "created": ["type": "string", "format": "date-time"], "updated": ["type": "string", "format": "date-time"],
-            "turns": ["type": "integer"], "inputTokens": ["type": "integer"], "outputTokens": ["type": "integer"],
-            "labels": ["type": "object", "additionalProperties": ["type": "string"]], "startedBy": ["type": "string"],
-            "cost": ["type": "number", "description": "By the agent's price, if it has one."],
-            "text": ["type": "string", "description": "The last answer of the model, when the run is over."],
-            "reason": ["type": "string", "description": "Why the run ended."],
-            "unfinished": ["type": "integer", "description": "In a list: how many things the run still owes, if any."],
+    /// `end` is for a run that is over. `isBrief` leaves out the reason, which may name servers and paths.
+    static let shape = AnswerShape<(run: Self, end: RunEnd?, isBrief: Bool)>(
+        "Run",
+        required: [
+            .init("id", \.run.info.id), .init("agent", \.run.info.agent), .init("turns", \.run.info.turns),
+            .init("status", \.run.info.status.rawValue, schema: .choice(RunStatus.allCases.map(\.rawValue))),
+            .init("created", \.run.info.created), .init("updated", \.run.info.updated),
+            .init("inputTokens", \.run.info.usage.input), .init("outputTokens", \.run.info.usage.output),
         ],
-    ]
+        optional: [
+            .init("thread", \.run.info.thread), .init("parent", \.run.info.parent), .init("labels", \.run.labels),
+            .init("startedBy", \.run.startedBy), .init("cost", \.run.cost, "By the agent's price, if it has one."),
+            .init("text", \.end?.text, "The last answer of the model, when the run is over."),
+            .init("reason", { $0.isBrief ? nil : $0.end?.reason ?? $0.run.reason }, "Why the run ended."),
+            .init("unfinished", \.run.unfinished, "In a list: how many things the run still owes, if any."),
+        ])
 }
 
 extension RunEntry {
@@ -41,66 +25,50 @@ extension RunEntry {
     var json: JSONValue {
         var members = data.object ?? [:]
         members["number"] = .integer(Int64(number))
-        members["at"] = JSONValue(at)
+        members["at"] = at.answer
         members["event"] = .string(event.kind)
         return .object(members)
     }
 
-    static let schema: JSONValue = [
-        "title": "JournalEntry", "type": "object", "required": ["number", "at", "event"],
-        "properties": [
-            "number": ["type": "integer"], "at": ["type": "string", "format": "date-time"],
-            "event": ["type": "string"],
-        ],
-    ]
+    static let schema: JSONValue = .record(
+        "JournalEntry", ["number": .anyInteger, "at": WallTime.answerSchema, "event": .anyText])
 }
 
 extension OpenApproval {
-    /// - Parameter isBrief: Leaves out what a tool has said.
-    func json(isBrief: Bool) -> JSONValue {
-        let question: RunQuestion = approval.question
-        var reason: String?
-        if case .unknownOutcome(let message) = question.reason {
-            reason = isBrief ? "the call may have taken effect" : message
-        }
-        return .members([
-            "id": .string(approval.id), "run": .string(approval.run), "asked": JSONValue(approval.asked),
-            "tool": .string(question.tool),
-            "arguments": question.arguments, "unknownOutcome": JSONValue(reason),
-            "expires": JSONValue(question.expires), "description": JSONValue(question.description),
-            "note": JSONValue(question.note),
-            "agent": .string(run.info.agent), "startedBy": JSONValue(run.startedBy),
-            "labels": .object(run.labels.mapValues { .string($0) }), "approvers": JSONValue(question.approvers),
-            "excludesStarter": .bool(question.excludesStarter), "forOperator": .bool(question.isForOperator),
-            "context": JSONValue(texts: run.context),
-            "votes": .array(votes.map { RunEvent.decided(approval.place, $0).json }),
-        ])
-    }
-
-    static let schema: JSONValue = [
-        "title": "Approval", "type": "object", "required": ["id", "run", "asked", "tool", "arguments"],
-        "properties": [
-            "id": ["type": "string"], "run": ["type": "string"], "asked": ["type": "string", "format": "date-time"],
-            "tool": ["type": "string"], "arguments": ["description": "What the agent wants to call the tool with."],
-            "description": ["type": "string", "description": "What the tool does."],
-            "note": ["type": "string", "description": "Why this call needs permission, if its tool alone does not."],
-            "agent": ["type": "string"],
-            "startedBy": ["type": "string"], "labels": ["type": "object", "additionalProperties": ["type": "string"]],
-            "context": ["type": "object", "description": "The values of the run's context, such as the customer."],
-            "forOperator": ["type": "boolean", "description": "Whether an approval needs the scope `effects`."],
-            "approvers": ["type": "integer", "description": "How many people must give the same answer."],
-            "excludesStarter": ["type": "boolean", "description": "Whether `startedBy` may not be one of them."],
-            "votes": [
-                "type": "array", "description": "The answers so far.",
-                "items": [
-                    "title": "Vote", "type": "object",
-                    "properties": ["by": ["type": "string"], "verdict": ["type": "string"]],
-                ],
-            ],
-            "unknownOutcome": [
-                "type": "string",
-                "description": "The call has begun, and may have taken effect. Without it the call has not begun.",
-            ], "expires": ["type": "string", "format": "date-time"],
+    /// `isBrief` leaves out what a tool has said.
+    static let shape = AnswerShape<(open: Self, isBrief: Bool)>(
+        "Approval",
+        required: [
+            .init("id", \.open.approval.id), .init("run", \.open.approval.run), .init("asked", \.open.approval.asked),
+            .init("tool", \.open.question.tool),
+            .init("arguments", \.open.question.arguments, "What the agent wants to call the tool with."),
         ],
+        optional: [
+            .init("description", \.open.question.description, "What the tool does."),
+            .init("note", \.open.question.note, "Why this call needs permission, if its tool alone does not."),
+            .init("agent", \.open.run.info.agent), .init("startedBy", \.open.run.startedBy),
+            .init("labels", \.open.run.labels), .init("expires", \.open.question.expires),
+            .init(
+                "context", \.open.run.context, "The values of the run's context, such as the customer.",
+                schema: .anyObject),
+            .init("forOperator", \.open.question.isForOperator, "Whether an approval needs the scope `effects`."),
+            .init("approvers", \.open.question.approvers, "How many people must give the same answer."),
+            .init("excludesStarter", \.open.question.excludesStarter, "Whether `startedBy` may not be one of them."),
+            .init("votes", \.open.votesJSON, "The answers so far.", schema: .list(of: voteSchema)),
+            .init(
+                "unknownOutcome", { $0.open.unknownOutcome(isBrief: $0.isBrief) },
+                "The call has begun, and may have taken effect. Without it the call has not begun."),
+        ])
+
+    private static let voteSchema: JSONValue = [
+        "title": "Vote", "type": "object", "properties": ["by": .anyText, "verdict": .anyText],
     ]
+
+    private var question: RunQuestion { approval.question }
+    private var votesJSON: JSONValue { .array(votes.map { RunEvent.decided(approval.place, $0).json }) }
+
+    private func unknownOutcome(isBrief: Bool) -> String? {
+        guard case .unknownOutcome(let message) = question.reason else { return nil }
+        return isBrief ? "the call may have taken effect" : message
+    }
 }
