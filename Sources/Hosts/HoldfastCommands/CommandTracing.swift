@@ -30,10 +30,11 @@ enum CommandTracing {
         let exporter = OTLPExporter(configuration, client: client)
         InstrumentationSystem.bootstrap(OTLPTracer(exporter))
         let sending = LiveRuntime().own { await exporter.run() }
-        let result: Result<Void, any Error>
-        do { result = .success(try await body()) } catch { result = .failure(error) }
-        await sending.end()
-        await client.close()
-        try result.get()
+        try await withCleanUp {
+            await sending.end()
+            await client.close()
+        } _: {
+            try await body()
+        }
     }
 }

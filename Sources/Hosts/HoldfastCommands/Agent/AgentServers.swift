@@ -9,45 +9,34 @@ import HoldfastRedis
 
 extension ConnectionOptions {
     /// Runs `body` with what agents of the command line need.
-    // The optimiser of Swift 6.3.1 crashes when it specialises this function.
-    @_optimize(none)
     func withAgentHost<Value>(_ body: (AgentHost) async throws -> Value) async throws -> Value {
         let nodes = try lockConfiguration()
         let store = try storeConfiguration()
         let transport = try transport(to: nodes.nodes + [store])
         let client = RedisClient(store, scripts: JobScripts.all, transport: transport)
-        let result: Result<Value, any Error>
-        do { result = .success(try await AgentHost.with(nodes, client, transport, body)) } catch {
-            result = .failure(error)
+        return try await withCleanUp({ await client.close() }) {
+            try await AgentHost.with(nodes, client, transport, body)
         }
-        await client.close()
-        return try result.get()
     }
 }
 
 extension AgentHost {
     /// Runs `body` with what agents need beside the store.
-    // The optimiser of Swift 6.3.1 crashes when it specialises this function.
-    @_optimize(none)
     static func with<Value>(
         _ nodes: LockClusterConfiguration, _ store: RedisClient, _ transport: NIOTransport,
         _ body: (AgentHost) async throws -> Value
     ) async throws -> Value {
         let locks = try await LockCluster.open(nodes, transport: transport).registered(with: store)
         let http = HTTPClient(Self.httpConfiguration)
-        let result: Result<Value, any Error>
-        do {
-            result = .success(
-                try await body(
-                    AgentHost(
-                        store: store, keys: .configured(), locks: locks, http: http, who: "agent-\(getpid())",
-                        apiKey: ModelChoice.key)))
-        } catch {
-            result = .failure(error)
+        return try await withCleanUp {
+            await http.close()
+            await locks.close()
+        } _: {
+            try await body(
+                AgentHost(
+                    store: store, keys: .configured(), locks: locks, http: http, who: "agent-\(getpid())",
+                    apiKey: ModelChoice.key))
         }
-        await http.close()
-        await locks.close()
-        return try result.get()
     }
 
     /// Executes the runs of other agents while `body` runs. The embedded cluster may have no worker that does.

@@ -56,15 +56,10 @@ struct ClusterMigrate: AsyncParsableCommand {
             let target: RedisClient = RedisClient(cluster, transport: try connection.transport(to: [cluster]))
             var migration: StoreMigration = StoreMigration(from: source, to: target, keys: try .configured())
             migration.prefixes += prefix
-            let result: Result<Int, any Error>
-            do {
-                result = .success(
-                    try await migration.run(ignoringWorkers: force) { try? view?.show(["\($0.counted("key")) copied"]) }
-                )
-            } catch { result = .failure(error) }
-            await target.close()
-            try view?.clear()
-            return try result.get()
+            defer { try? view?.clear() }
+            return try await withCleanUp({ await target.close() }) {
+                try await migration.run(ignoringWorkers: force) { try? view?.show(["\($0.counted("key")) copied"]) }
+            }
         }
         if output.json { return try Output.standard.json(["copied": count]) }
         try output.remark("Copied \(count.counted("key")). Start everything with the cluster's URL as its store.")

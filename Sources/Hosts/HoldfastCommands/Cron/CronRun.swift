@@ -36,10 +36,7 @@ struct CronRun: AsyncParsableCommand {
             let locks = try await LockCluster.connect(
                 configuration, transport: try connection.transport(to: configuration.nodes)
             ).registered(with: client)
-            let outcome: Result<Void, any Error>
-            do { outcome = .success(try await obey(client, locks)) } catch { outcome = .failure(error) }
-            await locks.close()
-            try outcome.get()
+            try await withCleanUp({ await locks.close() }) { try await obey(client, locks) }
         }
     }
 

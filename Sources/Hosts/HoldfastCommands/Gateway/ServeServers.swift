@@ -22,8 +22,7 @@ struct ServeServers {
         _ store: RedisConfiguration, _ nodes: LockClusterConfiguration?, _ transport: NIOTransport, _ body: Body
     ) async throws {
         let client = RedisClient(store, scripts: JobScripts.all, transport: transport)
-        let result: Result<Void, any Error>
-        do {
+        try await withCleanUp({ await client.close() }) {
             try await RQKeys.configured().checkStore(of: client)
             var locks: LockCluster?
             if var nodes {
@@ -31,11 +30,8 @@ struct ServeServers {
                 nodes.asks = .all
                 locks = try await LockCluster.open(nodes, transport: transport).registered(with: client)
             }
-            do { result = .success(try await body(client, locks, transport)) } catch { result = .failure(error) }
-            await locks?.close()
-        } catch { result = .failure(error) }
-        await client.close()
-        try result.get()
+            try await withCleanUp({ await locks?.close() }) { try await body(client, locks, transport) }
+        }
     }
 
     /// Begins to collect metrics.

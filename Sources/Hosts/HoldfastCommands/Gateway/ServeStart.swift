@@ -186,12 +186,8 @@ struct ServeOptions: ParsableArguments {
         var configuration: WorkerConfiguration = WorkerConfiguration()
         configuration.concurrency = concurrency
         configuration.grace = grace.duration
-        let result: Result<Void, any Error>
-        do {
-            result = .success(
-                try await host.executeRuns(configuration, webhooks, WorkerReport(output, summaryOnly: true)))
-        } catch { result = .failure(error) }
-        await http.close()
-        try result.get()
+        try await withCleanUp(http.close) {
+            try await host.executeRuns(configuration, webhooks, WorkerReport(output, summaryOnly: true))
+        }
     }
 }

@@ -15,9 +15,6 @@ extension ConnectionOptions {
                 try await LockCluster.connect(nodes, transport: try transport(to: nodes.nodes))
             }
         }
-        var failure: (any Error)?
-        do { try await body(handlers) } catch { failure = error }
-        await cluster.known?.close()
-        if let failure { throw failure }
+        try await withCleanUp({ await cluster.known?.close() }) { try await body(handlers) }
     }
 }

@@ -15,15 +15,10 @@ extension ConnectionOptions {
     ) async throws -> Value {
         let store = try storeConfiguration()
         let client = RedisClient(store, scripts: JobScripts.all, transport: try transport(to: [store]))
-        do {
+        return try await withCleanUp({ await client.close() }) {
             if outlastsFailover { try await client.waitForPrimary() }
             try await RQKeys.configured().checkStore(of: client)
-            let value = try await body(client)
-            await client.close()
-            return value
-        } catch {
-            await client.close()
-            throw error
+            return try await body(client)
         }
     }
 }

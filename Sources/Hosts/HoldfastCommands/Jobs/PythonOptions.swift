@@ -83,14 +83,10 @@ struct PythonOptions: ParsableArguments {
             limits: WarmPool.Limits(calls: pythonMaxJobs, memory: pythonMaxMemory?.bytes), guardian: GroupGuard(),
             runtime: LiveRuntime())
         var handlers: HandlerRegistry = handlers
-        do {
+        try await withCleanUp({ await pool.close() }) {
             try await PythonJobs(pool, modules: modules, allowsPickle: allowPickle).register(in: &handlers)
             try await body(handlers)
-        } catch {
-            await pool.close()
-            throw error
         }
-        await pool.close()
     }
 }
 

@@ -126,17 +126,12 @@ struct LockCommand: AsyncParsableCommand {
             configuration, patience: wait.map { max($0.duration ?? .seconds(1_000_000_000), usual) } ?? usual,
             transport: try connection.transport(to: configuration.nodes), runtime: runtime, observe: child.observe
         ).registered(with: store)
-        let outcome: Result<HoldfastProcess.ExitStatus, any Error>
-        do {
-            let patience = wait?.lockWait(after: began.duration(to: runtime.now)) ?? .none
-            outcome = .success(try await run(child, with: locks, names, patience))
-        } catch let error as LockError {
-            outcome = .failure(try await explained(error, names, locks))
-        } catch {
-            outcome = .failure(error)
+        let patience = wait?.lockWait(after: began.duration(to: runtime.now)) ?? .none
+        return try await withCleanUp({ await locks.close() }) {
+            do { return try await run(child, with: locks, names, patience) } catch let error as LockError {
+                throw try await explained(error, names, locks)
+            }
         }
-        await locks.close()
-        return try outcome.get()
     }
 
     /// Names the holder of a lock that was refused.

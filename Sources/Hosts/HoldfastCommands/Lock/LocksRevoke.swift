@@ -42,11 +42,7 @@ struct LocksRevoke: AsyncParsableCommand {
     func run() async throws {
         let name = try LockName(name)
         let locks = try await connection.openLocks(connection.lockConfiguration(), transport: connection.transport)
-        do { try await revoke(name, at: locks) } catch {
-            await locks.close()
-            throw error
-        }
-        await locks.close()
+        try await withCleanUp({ await locks.close() }) { try await revoke(name, at: locks) }
     }
 
     private func revoke(_ name: LockName, at locks: LockCluster) async throws {

@@ -40,10 +40,7 @@ struct MCPCommand: AsyncParsableCommand {
         guard tools != .jobs else { return try await body(nil) }
         let configuration = try connection.lockConfiguration()
         let locks = try await connection.openLocks(configuration, transport: connection.transport)
-        let result: Result<Void, any Error>
-        do { result = .success(try await body(locks)) } catch { result = .failure(error) }
-        await locks.close()
-        try result.get()
+        try await withCleanUp({ await locks.close() }) { try await body(locks) }
     }
 
     private func serve(
@@ -52,14 +49,9 @@ struct MCPCommand: AsyncParsableCommand {
         let tools = HoldfastTools(locks: locks, store: store, keys: try .configured(), jobs: jobs.jobGuard)
         let server = try MCPServer(
             name: "holdfast", version: Version.release, instructions: HoldfastTools.instructions, tools: tools.all)
-        let result: Result<Void, any Error>
-        do {
-            result = .success(try await server.serve(read: { try await input.read() }, write: output.write))
-        } catch {
-            result = .failure(error)
+        try await withCleanUp({ await tools.close() }) {
+            try await server.serve(read: { try await input.read() }, write: output.write)
         }
-        await tools.close()
-        try result.get()
     }
 }
 
