@@ -31,10 +31,8 @@ struct AgentDelete: AsyncParsableCommand {
     @Option(help: ArgumentHelp("With --older-than: only runs of this agent. Repeatable.", valueName: "name"))
     var agent: [String] = []
 
-    @Option(
-        help: ArgumentHelp("With --older-than: only runs in this state. Repeatable.", valueName: "state"),
-        completion: .list(RunStatusArgument.allValueStrings))
-    var state: [RunStatusArgument] = []
+    @Option(help: ArgumentHelp("With --older-than: only runs in this state. Repeatable.", valueName: "state"))
+    var state: [RunStatus] = []
 
     @Option(
         help: ArgumentHelp(
@@ -61,8 +59,8 @@ struct AgentDelete: AsyncParsableCommand {
         if olderThan == nil, !agent.isEmpty || !state.isEmpty || export != nil || dryRun {
             throw ValidationError("--agent, --state, --export and --dry-run need --older-than.")
         }
-        if let live = state.first(where: { !$0.status.isOver }) {
-            throw ValidationError("A run that is \(live.status.rawValue) has not ended: cancel it first.")
+        if let live = state.first(where: { !$0.isOver }) {
+            throw ValidationError("A run that is \(live.rawValue) has not ended: cancel it first.")
         }
     }
 
@@ -83,7 +81,7 @@ struct AgentDelete: AsyncParsableCommand {
 
     private func delete(olderThan age: Duration, of runs: AgentRuns, _ file: ExportFile?) async throws -> Report {
         var filter: RunFilter = RunFilter()
-        filter.statuses = state.isEmpty ? RunBatch.Action.delete.statuses : Set(state.map(\.status))
+        filter.statuses = state.isEmpty ? RunBatch.Action.delete.statuses : Set(state)
         filter.agents = agent
         filter.until = WallTime(microseconds: runs.client.runtime.wallTime.microseconds - age.nanoseconds / 1000)
         var report: Report = Report(dryRun: dryRun)

@@ -43,7 +43,7 @@ extension AgentRun {
                 source: source, ledger: ledger, instructions: instructions, maxTurns: maxTurns, approvals: approval)
             let request = RunRequest(
                 agent: CommandAgent.name, input: prompt, settings: try JSONValue(encoding: agent), thread: thread)
-            return AgentOrder(request: request, policy: onConflict?.policy ?? .reject)
+            return AgentOrder(request: request, policy: onConflict ?? .reject)
         }
         var agent = try AgentFile(path: file).description
         switch source {
@@ -55,7 +55,7 @@ extension AgentRun {
         if !detach, let missing = agent.missing() { throw CommandFailure(missing.description, code: .usage) }
         return AgentOrder(
             request: RunRequest(agent: agent.name, input: prompt, settings: try agent.settings(), thread: thread),
-            files: try AgentCatalogue(path: file, trusting: agent), policy: onConflict?.policy ?? agent.threadPolicy,
+            files: try AgentCatalogue(path: file, trusting: agent), policy: onConflict ?? agent.threadPolicy,
             asksOthers: agent.asksOthers, contextNames: agent.contextNames)
     }
 }

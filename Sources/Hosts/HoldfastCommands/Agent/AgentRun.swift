@@ -1,4 +1,4 @@
-import ArgumentParser
+public import ArgumentParser
 import HoldfastAgentFiles
 import HoldfastAgents
 import HoldfastConnection
@@ -63,7 +63,7 @@ struct AgentRun: AsyncParsableCommand, ProgramRunner {
             "If the thread has an active run: reject the new run, queue it, interrupt the active run, or replace the "
                 + "active run and remove it from the thread. Default: what the agent file says, or reject.",
             valueName: "policy"))
-    var onConflict: ThreadPolicyArgument?
+    var onConflict: AgentRuns.ThreadPolicy?
 
     @Option(help: ArgumentHelp("A label by which the run can be found. Repeatable.", valueName: "name=value"))
     var label: [String] = []
@@ -160,19 +160,7 @@ struct AgentRun: AsyncParsableCommand, ProgramRunner {
     }
 }
 
-/// `--on-conflict`
-enum ThreadPolicyArgument: String, ExpressibleByArgument, CaseIterable {
-    case reject, queue, interrupt, replace
-
-    var policy: AgentRuns.ThreadPolicy {
-        switch self {
-        case .reject: .reject
-        case .queue: .queue
-        case .interrupt: .interrupt
-        case .replace: .replace
-        }
-    }
-}
+extension AgentRuns.ThreadPolicy: ExpressibleByArgument {}
 
 extension OutputOptions {
     var runForm: AgentReport.Form { json ? .json : quiet ? .answer : .steps }

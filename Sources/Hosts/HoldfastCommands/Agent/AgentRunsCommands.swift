@@ -1,4 +1,4 @@
-import ArgumentParser
+public import ArgumentParser
 import HoldfastAgents
 import HoldfastRuntime
 
@@ -230,17 +230,7 @@ struct RunRow: Encodable {
     }
 }
 
-/// `--state`
-struct RunStatusArgument: ExpressibleByArgument {
-    let status: RunStatus
-
-    init?(argument: String) {
-        guard let status = RunStatus(rawValue: argument) else { return nil }
-        self.status = status
-    }
-
-    static var allValueStrings: [String] { RunStatus.allCases.map(\.rawValue) }
-}
+extension RunStatus: ExpressibleByArgument {}
 
 extension ListedRun {
     fileprivate var labelsText: String { labels.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: " ") }

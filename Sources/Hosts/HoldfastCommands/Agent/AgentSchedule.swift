@@ -36,7 +36,7 @@ struct AgentSchedule: AsyncParsableCommand {
     var thread: String?
 
     @Option(help: ArgumentHelp("If the thread has an active run: reject skips the time.", valueName: "policy"))
-    var onConflict: ThreadPolicyArgument = .reject
+    var onConflict: AgentRuns.ThreadPolicy = .reject
 
     @OptionGroup var context: ContextOptions
     @OptionGroup var connection: ConnectionOptions
@@ -50,7 +50,7 @@ struct AgentSchedule: AsyncParsableCommand {
         let times: CronSchedule = try CronSchedule(schedule, zone: zone)
         var request: RunRequest = RunRequest(agent: agent, input: input, thread: thread)
         request.context = RunContext(try context.values())
-        try await connection.withAgentRuns { try await $0.schedule(name, times, request, policy: onConflict.policy) }
+        try await connection.withAgentRuns { try await $0.schedule(name, times, request, policy: onConflict) }
         try output.done("\(name): \(times)", ["name": name, "schedule": "\(times)"])
     }
 }

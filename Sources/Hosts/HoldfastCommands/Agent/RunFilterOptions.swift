@@ -7,10 +7,8 @@ struct RunFilterOptions: ParsableArguments {
     @Argument(help: "Only the runs with this id, label, label's value, agent, thread or starter.")
     var text: String?
 
-    @Option(
-        help: ArgumentHelp("List only runs in this state. Repeatable.", valueName: "state"),
-        completion: .list(RunStatusArgument.allValueStrings))
-    var state: [RunStatusArgument] = []
+    @Option(help: ArgumentHelp("List only runs in this state. Repeatable.", valueName: "state"))
+    var state: [RunStatus] = []
 
     @Option(help: ArgumentHelp("Only runs with this label. Repeatable.", valueName: "name=value"))
     var label: [String] = []
@@ -46,7 +44,7 @@ struct RunFilterOptions: ParsableArguments {
 
     func filter() throws(RunError) -> RunFilter {
         var filter: RunFilter = RunFilter()
-        filter.statuses = Set(state.map(\.status))
+        filter.statuses = Set(state)
         filter.labels = try RunLabels.parse(label)
         (filter.text, filter.agents, filter.thread, filter.parent) = (text, agent, thread, parent)
         (filter.startedBy, filter.since, filter.until) = (startedBy, since, until)

@@ -10,19 +10,9 @@ struct CronPause: AsyncParsableCommand {
               holdfast cron pause nightly
             """)
 
-    @Argument(help: "The entry's name.")
-    var name: String
+    @OptionGroup var entry: NamedEntry
 
-    @OptionGroup var connection: ConnectionOptions
-    @OptionGroup var output: OutputOptions
-
-    func run() async throws {
-        let exists: Bool = try await connection.withJobsClient {
-            try await CronTable(client: $0, keys: .configured()).pause(name)
-        }
-        guard exists else { throw CommandFailure("there is no entry '\(name)': see 'holdfast cron list'") }
-        try output.done("paused \(name)", ["paused": name])
-    }
+    func run() async throws { try await entry.change("paused") { try await $0.pause($1) } }
 }
 
 struct CronResume: AsyncParsableCommand {
@@ -33,17 +23,7 @@ struct CronResume: AsyncParsableCommand {
               holdfast cron resume nightly
             """)
 
-    @Argument(help: "The entry's name.")
-    var name: String
+    @OptionGroup var entry: NamedEntry
 
-    @OptionGroup var connection: ConnectionOptions
-    @OptionGroup var output: OutputOptions
-
-    func run() async throws {
-        let exists: Bool = try await connection.withJobsClient {
-            try await CronTable(client: $0, keys: .configured()).resume(name)
-        }
-        guard exists else { throw CommandFailure("there is no entry '\(name)': see 'holdfast cron list'") }
-        try output.done("resumed \(name)", ["resumed": name])
-    }
+    func run() async throws { try await entry.change("resumed") { try await $0.resume($1) } }
 }

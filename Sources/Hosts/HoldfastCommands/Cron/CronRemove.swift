@@ -10,17 +10,7 @@ struct CronRemove: AsyncParsableCommand {
               holdfast cron remove nightly
             """)
 
-    @Argument(help: "The entry's name.")
-    var name: String
+    @OptionGroup var entry: NamedEntry
 
-    @OptionGroup var connection: ConnectionOptions
-    @OptionGroup var output: OutputOptions
-
-    func run() async throws {
-        let existed = try await connection.withJobsClient {
-            try await CronTable(client: $0, keys: .configured()).remove(name)
-        }
-        guard existed else { throw CommandFailure("there is no entry '\(name)': see 'holdfast cron list'") }
-        try output.done("removed \(name)", ["removed": name])
-    }
+    func run() async throws { try await entry.change("removed") { try await $0.remove($1) } }
 }
