@@ -75,15 +75,22 @@ struct DoctorOptions: ParsableArguments {
         } else if wait != nil {
             throw CommandFailure("--wait is about lock nodes: name them with --nodes", code: .usage)
         }
-        if let store { ofStore = await StoreDiagnosis.examine(store, transport: transport) }
-        if let store { await ofStore?.examineFormat(of: store, transport: transport) }
         var gaps: (jobs: String?, runs: String?) = (nil, nil)
-        if let store { gaps.jobs = await ofStore?.examineJobs(in: store, transport: transport) }
-        if let store { gaps.runs = await ofStore?.examineRuns(in: store, transport: transport) }
         var archive: ArchiveStatus?
-        if let store { archive = await ofStore?.examineArchive(of: store, transport: transport) }
         var advice: [String] = []
-        if let store { advice = await ofStore?.examineLocks(of: store, nodes: ofNodes, transport: transport) ?? [] }
+        if var store {
+            ofStore = await StoreDiagnosis.examine(store, transport: transport)
+            // The doctor waits neither for replicas nor for a failover.
+            (store.replicas, store.failoverTimeout) = (0, .zero)
+            if !store.isConnectTimeoutSet { store.connectTimeout = .seconds(2) }
+            let client = RedisClient(store, transport: transport)
+            await ofStore?.examineFormat(of: client)
+            gaps.jobs = await ofStore?.examineJobs(in: client)
+            gaps.runs = await ofStore?.examineRuns(in: client)
+            archive = await ofStore?.examineArchive(of: client)
+            advice = await ofStore?.examineLocks(of: client, nodes: ofNodes) ?? []
+            await client.close(grace: .zero)
+        }
         try show(
             ofNodes, ofStore, maintenance, advice: advice, archive: archive?.failure == nil ? archive : nil,
             suffix: connection.repeated(hasSecrets: (nodes ?? []).contains { $0.password != nil }))

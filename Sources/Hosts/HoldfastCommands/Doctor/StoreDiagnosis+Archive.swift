@@ -1,7 +1,7 @@
-package import HoldfastAgents
+import HoldfastAgents
 import HoldfastConnection
 import HoldfastJobs
-package import HoldfastRedis
+import HoldfastRedis
 import HoldfastRuntime
 import HoldfastTerminal
 
@@ -11,13 +11,9 @@ extension StoreDiagnosis {
 
     /// Adds what keeps runs from reaching the archive, or from coming back.
     /// - Returns: nil if the store has no archive.
-    package mutating func examineArchive(of store: RedisConfiguration, transport: any ByteTransport) async
-        -> ArchiveStatus?
-    {
+    mutating func examineArchive(of client: RedisClient) async -> ArchiveStatus? {
         guard failure == nil else { return nil }
-        let client: RedisClient = Self.reader(of: store, transport: transport)
         let status: ArchiveStatus? = try? await AgentRuns(client, keys: .configured()).archiveStatus()
-        await client.close(grace: .zero)
         guard let status else { return nil }
         let backlog: ArchiveBacklog = status.backlog
         if let failure = status.failure {

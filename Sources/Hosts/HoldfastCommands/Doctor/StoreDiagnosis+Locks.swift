@@ -1,20 +1,14 @@
-package import HoldfastLocks
-package import HoldfastRedis
+import HoldfastLocks
+import HoldfastRedis
 import HoldfastTerminal
 
 extension StoreDiagnosis {
     /// Compares the lock nodes that the store works with to those that were given.
     /// - Parameter nodes: Nil if none were given.
     /// - Returns: What the locks of a store without lock nodes promise, and what the next rung would add.
-    package mutating func examineLocks(
-        of store: RedisConfiguration, nodes: Diagnosis?, transport: any ByteTransport
-    ) async -> [String] {
+    mutating func examineLocks(of client: RedisClient, nodes: Diagnosis?) async -> [String] {
         guard failure == nil else { return [] }
-        var reader: RedisConfiguration = store
-        (reader.replicas, reader.failoverTimeout) = (0, .zero)
-        let client: RedisClient = RedisClient(reader, transport: transport)
         let choice: LockChoice? = try? await LockChoice.read(from: client)
-        await client.close(grace: .zero)
         switch (choice, nodes) {
         case (.moving?, _): add(error: "its locks are being moved", "wait for 'holdfast cluster move', or run it again")
         case (.nodes(_, let servers)?, nil):
@@ -23,7 +17,7 @@ extension StoreDiagnosis {
             add(error: "it works with other lock nodes: \(servers)", Self.otherNodes)
         case (.store?, let given?) where given.nodes.map(\.server) != [server]:
             add(error: "it is its own lock node, so processes with these nodes are refused", Self.otherNodes)
-        case (_, nil) where store.partition != nil:
+        case (_, nil) where client.configuration.partition != nil:
             return ["A Redis Cluster needs lock nodes for locks, 'reads' and 'writes'."]
         case (nil, nil): return ["It has granted no lock yet."] + promisesAsLockNode
         case (_, nil): return promisesAsLockNode

@@ -1,6 +1,6 @@
 import HoldfastConnection
 import HoldfastJobs
-package import HoldfastRedis
+import HoldfastRedis
 import HoldfastRuntime
 import HoldfastTerminal
 
@@ -10,11 +10,9 @@ extension StoreDiagnosis {
 
     /// Adds the jobs of a cluster that say `queued`, and are in no queue.
     /// - Returns: Why not all jobs were looked at; nil if they were, or if the store is no cluster.
-    package mutating func examineJobs(in store: RedisConfiguration, transport: any ByteTransport) async -> String? {
-        guard store.partition != nil, failure == nil || shards?.contains(where: { $0.failure == nil }) == true else {
-            return nil
-        }
-        let client: RedisClient = Self.reader(of: store, transport: transport)
+    mutating func examineJobs(in client: RedisClient) async -> String? {
+        let answers = failure == nil || shards?.contains { $0.failure == nil } == true
+        guard client.configuration.partition != nil, answers else { return nil }
         var gap: String?
         do {
             let read: PartialRead = PartialRead()
@@ -27,16 +25,7 @@ extension StoreDiagnosis {
         } catch {
             gap = "\(error)"
         }
-        await client.close(grace: .zero)
         return gap
-    }
-
-    /// A client that waits neither for replicas nor for a failover.
-    static func reader(of store: RedisConfiguration, transport: any ByteTransport) -> RedisClient {
-        var reader: RedisConfiguration = store
-        (reader.replicas, reader.failoverTimeout) = (0, .zero)
-        if !reader.isConnectTimeoutSet { reader.connectTimeout = .seconds(2) }
-        return RedisClient(reader, transport: transport)
     }
 
     private mutating func add(lost ids: [JobID]) {

@@ -1,15 +1,14 @@
 import HoldfastAgents
 import HoldfastConnection
-package import HoldfastRedis
+import HoldfastRedis
 import HoldfastRuntime
 
 extension StoreDiagnosis {
     /// Adds parked runs, unfinished work, outboxes that are not relayed, busy commit locks, and switches and caps that
     /// do not hold.
     /// - Returns: Why some of these could not be read; nil if all were.
-    package mutating func examineRuns(in store: RedisConfiguration, transport: any ByteTransport) async -> String? {
+    mutating func examineRuns(in client: RedisClient) async -> String? {
         guard failure == nil else { return nil }
-        let client = Self.reader(of: store, transport: transport)
         let now = client.runtime.wallTime
         var gap: String?
         // One part that cannot be read must not hide the problems of the others.
@@ -21,7 +20,6 @@ extension StoreDiagnosis {
         await attempt { try await examineOutboxes(of: $0, at: now) }
         await attempt { try await examineCommitLocks(of: $0, at: now) }
         await attempt { try await examineControls(of: $0) }
-        await client.close(grace: .zero)
         return gap
     }
 }
