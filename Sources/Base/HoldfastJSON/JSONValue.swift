@@ -27,6 +27,9 @@ extension JSONValue {
     public var array: [JSONValue]? { if case .array(let value) = self { value } else { nil } }
     public var object: [String: JSONValue]? { if case .object(let value) = self { value } else { nil } }
 
+    /// A number, whole or not.
+    package var double: Double? { if case .number(let value) = self { value } else { integer.map { Double($0) } } }
+
     /// The type of this value, in the words of JSON Schema.
     package var kind: String {
         switch self {

@@ -91,7 +91,7 @@ extension Fields {
     /// A time that is given in seconds since 1970.
     func time(_ name: String) throws(BridgeError) -> WallTime? {
         guard let value = self[name] else { return nil }
-        guard let seconds = value.real, abs(seconds) < 1e12 else {
+        guard let seconds = value.double, abs(seconds) < 1e12 else {
             throw BridgeError(.invalid, "\(name) must be a time in seconds since 1970")
         }
         return WallTime(microseconds: Int64((max(0, seconds) * 1e6).rounded()))

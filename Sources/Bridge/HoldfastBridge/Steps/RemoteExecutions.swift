@@ -131,8 +131,8 @@ extension Fields {
             cacheRead: TokenUsage.count(self["cache_read"]), cacheWrite: TokenUsage.count(self["cache_write"]))
         let price: ModelPrice? = self["price"].map {
             ModelPrice(
-                input: $0["input"]?.real ?? 0, output: $0["output"]?.real ?? 0, cacheRead: $0["cache_read"]?.real,
-                cacheWrite: $0["cache_write"]?.real)
+                input: $0["input"]?.double ?? 0, output: $0["output"]?.double ?? 0, cacheRead: $0["cache_read"]?.double,
+                cacheWrite: $0["cache_write"]?.double)
         }
         var response: ModelResponse = ModelResponse(
             text: try optionalText("text").flatMap { $0.isEmpty ? nil : $0 }, calls: calls,

@@ -127,16 +127,6 @@ enum ArgumentSchema {
     }
 }
 
-extension JSONValue {
-    fileprivate var double: Double? {
-        switch self {
-        case .integer(let value): Double(value)
-        case .number(let value): value
-        default: nil
-        }
-    }
-}
-
 extension Int64 {
     fileprivate init(clamping number: Double) {
         self = Int64(exactly: number) ?? (number > 0 ? .max : .min)

@@ -77,13 +77,3 @@ package struct RunParent: Sendable, Hashable {
             undoers: request.inherited?.undoers ?? [])
     }
 }
-
-extension JSONValue {
-    package var double: Double? {
-        switch self {
-        case .integer(let value): Double(value)
-        case .number(let value): value
-        default: nil
-        }
-    }
-}

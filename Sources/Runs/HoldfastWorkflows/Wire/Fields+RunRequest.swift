@@ -49,7 +49,7 @@ extension Fields {
 
     private func budget(_ limit: String) throws(BridgeError) -> Double? {
         guard let given = Fields(self["budget"] ?? [:])[limit] else { return nil }
-        guard let amount = given.real, amount > 0 else {
+        guard let amount = given.double, amount > 0 else {
             throw BridgeError(.invalid, "\(limit) of a budget must be a number above 0, not \(given.text)")
         }
         return amount

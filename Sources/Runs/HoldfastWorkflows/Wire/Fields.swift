@@ -59,7 +59,7 @@ package struct Fields: Sendable {
     /// A span that is given in seconds.
     package func span(_ name: String) throws(BridgeError) -> Duration? {
         guard let value = self[name] else { return nil }
-        guard let seconds = value.real, (0...1e9).contains(seconds) else {
+        guard let seconds = value.double, (0...1e9).contains(seconds) else {
             throw Self.wrong(name, "0 to 1000000000 seconds")
         }
         return .seconds(seconds)
@@ -71,13 +71,6 @@ package struct Fields: Sendable {
 }
 
 extension JSONValue {
-    package var real: Double? {
-        switch self {
-        case .integer(let value): Double(value)
-        case .number(let value): value
-        default: nil
-        }
-    }
 
     package static func text(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
 }
