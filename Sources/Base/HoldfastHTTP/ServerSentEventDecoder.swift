@@ -24,10 +24,6 @@ package struct ServerSentEventDecoder: Sendable {
     /// - Parameter limit: The maximum size of one event in bytes.
     package init(limit: Int = 1 << 20) { self.limit = limit }
 
-    /// Whether an event has begun and has not been ended by an empty line. The standard discards such an event at the
-    /// end of the stream.
-    package var isInsideEvent: Bool { !line.isEmpty || !data.isEmpty || !event.isEmpty }
-
     /// Returns the events that these bytes complete.
     package mutating func feed(_ bytes: some Sequence<UInt8>) throws(TooLong) -> [ServerSentEvent] {
         var events: [ServerSentEvent] = []

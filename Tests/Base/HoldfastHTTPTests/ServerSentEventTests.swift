@@ -21,7 +21,6 @@ import Testing
                 events += try decoder.feed(bytes[cut..<second])
                 events += try decoder.feed(bytes[second...])
                 #expect(events == expected)
-                #expect(decoder.isInsideEvent)
             }
         }
     }

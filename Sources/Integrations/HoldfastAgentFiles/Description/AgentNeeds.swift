@@ -31,11 +31,7 @@ enum AgentNeed: Sendable, Hashable {
 extension AgentDescription {
     var needs: Set<AgentNeed> {
         var needs: Set<AgentNeed> = []
-        for model in models where model.script == nil {
-            needs.insert(
-                .server(
-                    model.baseURL ?? model.address.api.defaultBaseURL, variables: model.keyVariable.map { [$0] } ?? []))
-        }
+        for model in models where model.script == nil { needs.insert(model.need) }
         for tool in (tools ?? []).flatMap(\.withLookUps) {
             if let command = tool.command { needs.insert(.program(command, directory: directory)) }
             if let module = tool.python { needs.insert(.program(["python", "-m", module], directory: directory)) }
@@ -51,12 +47,7 @@ extension AgentDescription {
             if tool.documents != nil || tool.memory != nil {
                 needs.insert(.library(tool.library ?? "of the worker", load: (tool.load ?? []).sorted()))
             }
-            if let model = tool.embeddings {
-                needs.insert(
-                    .server(
-                        model.baseURL ?? model.address.api.defaultBaseURL,
-                        variables: model.keyVariable.map { [$0] } ?? []))
-            }
+            if let model = tool.embeddings { needs.insert(model.need) }
             if let task = tool.celery {
                 needs.insert(
                     .task(
@@ -75,6 +66,12 @@ extension AgentDescription {
     /// This agent and those whose files it names, in any depth.
     var family: [AgentDescription] {
         [self] + (tools ?? []).flatMap { $0.described ?? [] }.flatMap(\.family)
+    }
+}
+
+extension ModelDescription {
+    fileprivate var need: AgentNeed {
+        .server(baseURL ?? address.api.defaultBaseURL, variables: keyVariable.map { [$0] } ?? [])
     }
 }
 
