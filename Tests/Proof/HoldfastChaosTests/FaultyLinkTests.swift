@@ -198,7 +198,7 @@ import Testing
                 try await bench.link.set(fault)
                 for _ in 0..<5 {
                     let command = RedisCommand.encodePrefix("RPUSH", ["list", RedisArgument(sent)], missing: 0)
-                    bench.client.submit(command, to: Unheard.shared, tag: 0)
+                    bench.client.submit(command, to: IgnoredReply.shared, tag: 0)
                     sent += 1
                     // Each by itself: what is written in one go is one piece.
                     await Task.yield()
@@ -215,11 +215,4 @@ import Testing
     private func length(_ client: RedisClient) async throws -> Int {
         Int(try await client.send(RedisCommand("LLEN", "list").idempotent).integer ?? 0)
     }
-}
-
-/// For answers that nobody waits for.
-private final class Unheard: ReplySink {
-    static let shared = Unheard()
-
-    func receive(_ outcome: ReplyOutcome, tag: Int) {}
 }
