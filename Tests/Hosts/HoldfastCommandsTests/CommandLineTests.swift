@@ -39,6 +39,25 @@ struct CommandLineTests {
         #expect(try await holdfast(name, "--unknown").error.contains("See 'holdfast \(name) --help'"))
     }
 
+    @Test func noUsageLineRepeatsAWord() async throws {
+        struct Part: Decodable {
+            var commandName: String
+            var subcommands: [Part]?
+
+            var paths: [[String]] { [[commandName]] + (subcommands ?? []).flatMap(\.paths).map { [commandName] + $0 } }
+        }
+        struct Dump: Decodable { var command: Part }
+        let dump = try await holdfast("--experimental-dump-help")
+        let paths = try JSONDecoder().decode(Dump.self, from: Data(dump.output.utf8)).command.paths
+        #expect(paths.count > 50 && paths.filter { Set($0).count < $0.count } == [])
+        // A shortcut that embeds another command repeats a word only in its help. Shortcuts are on the first level.
+        for path in paths where path.count == 2 && path.last != "help" {
+            let help = try await run(path.dropFirst() + ["--help"]).output
+            let words = try #require(help.firstMatch(of: /USAGE: ([a-z][a-z -]*)/), "\(path)").1.split(separator: " ")
+            #expect(Set(words).count == words.count, "\(words)")
+        }
+    }
+
     @Test(arguments: ["--help", "help"])
     func theHelpBeginsWithTheCommandsInGroups(_ word: String) async throws {
         let help: String = try await holdfast(word).output
