@@ -5,8 +5,6 @@ package struct IdentityMap<Value> {
 
     package init() {}
 
-    package var count: Int { entries.count }
-
     package var isEmpty: Bool { entries.isEmpty }
 
     /// In the order in which their owners were added. Each step reads this, and a key path would be built each time.

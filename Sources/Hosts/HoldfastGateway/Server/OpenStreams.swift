@@ -30,8 +30,6 @@ final class OpenStreams: Sendable {
         self.runtime = runtime
     }
 
-    var count: Int { state.withLock { $0.entries.count } }
-
     /// A place among the open streams. It is free again when this object is gone.
     final class Place: Sendable {
         private let streams: OpenStreams

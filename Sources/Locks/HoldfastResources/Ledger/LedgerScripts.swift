@@ -18,8 +18,6 @@ struct LedgerScripts: Sendable {
     /// The scripts without the check, to demonstrate what it prevents. Not available outside this package.
     package static let unfenced = LedgerScripts(enforcingFences: false)
 
-    var all: [RedisScript] { [Self.create, open, commit] }
-
     /// Opens accounts with their first credits.
     ///
     /// KEYS: balances.
