@@ -72,7 +72,12 @@ import Testing
                         let limited = try await callers["ann"].get(path).text
                         #expect(limited.contains("may have taken effect") && !limited.contains("/runs/next"), "\(path)")
                     }
-                    let waiting = try await callers["all"].get("/runs/next").text
+                    // The run is running for a moment whenever it checks its blocked call again.
+                    var waiting = ""
+                    try await eventually {
+                        waiting = try await callers["all"].get("/runs/next").text
+                        return waiting.contains("clerk waits")
+                    }
                     #expect(waiting.contains("clerk waits: the call unsure:2:0 has not settled"), "\(waiting)")
                     #expect(waiting.contains("<a href=\"/runs/unsure\">Show that run</a>"))
 
