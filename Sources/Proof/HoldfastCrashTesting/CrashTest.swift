@@ -78,15 +78,9 @@ package struct CrashTest: Sendable {
         script: ScriptedModel?, _ body: (Trial.Context) async throws -> Value
     ) async throws -> Value {
         let client: HTTPClient = HTTPClient(runtime: runtime)
-        let result: Result<Value, any Error>
-        do {
-            result = .success(
-                try await body(Trial.Context(file: file, script: script, runtime: runtime, client: client)))
-        } catch {
-            result = .failure(error)
+        return try await withCleanUp({ await client.close() }) {
+            try await body(Trial.Context(file: file, script: script, runtime: runtime, client: client))
         }
-        await client.close()
-        return try result.get()
     }
 
     private func test(_ context: Trial.Context, _ options: Options, _ progress: (Progress) -> Void) async throws

@@ -1,4 +1,5 @@
 import ArgumentParser
+import HoldfastChaos
 import HoldfastCluster
 import HoldfastJobs
 import HoldfastLocks
@@ -128,7 +129,7 @@ struct BenchAgents: AsyncParsableCommand {
                 try await session.run(on: servers, beside: BenchRounds.Reference(server: store)) { index in
                     if links.nodes.isEmpty { return try await body(index, store, nil) }
                     let locks = try await LockCluster.connect(LockClusterConfiguration(nodes: links.nodes))
-                    return try await locks.closing { try await body(index, store, locks) }
+                    return try await withCleanUp({ await locks.close() }) { try await body(index, store, locks) }
                 }
             }
         }

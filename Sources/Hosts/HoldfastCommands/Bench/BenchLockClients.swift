@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import HoldfastChaos
 import HoldfastConnection
 import HoldfastLocks
 import HoldfastMeasurement
@@ -25,7 +26,9 @@ struct BenchLockClients: Sendable {
             configuration.asks = asksAll ? .all : .majority
             let transport: NIOTransport = NIOTransport(tls: try tls.provider(for: configuration.nodes))
             let locks: LockCluster = try await LockCluster.connect(configuration, transport: transport)
-            return try await locks.closing { try await load.run(on: locks, over: transport, ready: ready) }
+            return try await withCleanUp({ await locks.close() }) {
+                try await load.run(on: locks, over: transport, ready: ready)
+            }
         }
     }
 
@@ -43,8 +46,13 @@ struct BenchLockClients: Sendable {
     func run(ready: @escaping BenchStart.Ready) async throws -> LockFigures {
         if processes == 1 { return try await order.run(tls: tls, ready: ready) }
         var children: [ChildProcess] = []
-        let figures: Result<LockFigures, any Error>
-        do {
+        func endChildren() async {
+            for child in children {
+                child.signal(.kill)
+                _ = await child.wait()
+            }
+        }
+        return try await withCleanUp(endChildren) {
             for part in order.load.parts(processes) {
                 var command: Command = Command(try OwnProgram.path(), ["bench", "client"] + tls.arguments)
                 (command.input, command.output, command.grouping) = (.pipe, .pipe, .ownGroup)
@@ -54,13 +62,8 @@ struct BenchLockClients: Sendable {
                 own.load = part
                 try await child.input?.write(try Output.compact(own) + "\n")
             }
-            figures = .success(try await direct(children, ready: ready))
-        } catch { figures = .failure(error) }
-        for child in children {
-            child.signal(.kill)
-            _ = await child.wait()
+            return try await direct(children, ready: ready)
         }
-        return try figures.get()
     }
 
     private func direct(_ children: [ChildProcess], ready: BenchStart.Ready) async throws -> LockFigures {

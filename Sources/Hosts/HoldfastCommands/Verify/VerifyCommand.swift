@@ -187,17 +187,12 @@ struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
             verification.locks = try await LockCluster.connect(
                 LockClusterConfiguration(nodes: nodes), transport: transport)
         }
-        let outcome: Result<ChaosRun.Outcome, any Error>
-        do {
+        return try await withCleanUp({ await verification.locks?.close() }) {
             try output.remark("With this store \(diagnosis.promise.sentence).")
             let target: String = store.partition == nil ? "\(diagnosis.server)" : "a shard that has a partition"
             try output.remark("Fail \(target) over within the next \(seconds.count) s.")
-            outcome = .success(try await verification.run { [output] in try? output.remark("\($0) has taken over.") })
-        } catch {
-            outcome = .failure(error)
+            return try await verification.run { [output] in try? output.remark("\($0) has taken over.") }
         }
-        await verification.locks?.close()
-        return try outcome.get()
     }
 
     private func hold(_ options: Verification.Options) async throws -> ChaosRun.Outcome {

@@ -29,15 +29,14 @@ struct DemoRace: Sendable {
             _ = try await LockCluster.initialize(nodes, runtime: runtime)
             let locks: LockCluster = try await LockCluster.connect(nodes)
             let store: RedisClient = RedisClient(address, scripts: JobScripts.all)
-            let result: Result<DemoRace, any Error>
-            do {
-                let locked: Round = try await round("locked", isDeclared: false, store, locks)
-                let declared: Round = try await round("declared", isDeclared: true, store, locks)
-                result = .success(DemoRace(locked: locked, declared: declared))
-            } catch { result = .failure(error) }
-            await store.close()
-            await locks.close()
-            return try result.get()
+            return try await withCleanUp {
+                await store.close()
+                await locks.close()
+            } after: {
+                DemoRace(
+                    locked: try await round("locked", isDeclared: false, store, locks),
+                    declared: try await round("declared", isDeclared: true, store, locks))
+            }
         }
     }
 

@@ -71,26 +71,13 @@ package struct ChaosRun: Sendable {
         }
         let tools = try await prepare(&configuration, in: directory)
         do {
-            let outcome = try await stand(directory, configuration, tools)
+            let ground = try await Ground.lay(configuration, options, runtime: runtime)
+            let outcome = try await withCleanUp(ground.stop) { try await suffer(directory, ground, tools) }
             try await tools.kernel?.close()
             return outcome
         } catch {
             try? await tools.kernel?.close()
             throw (error as? ChaosError)?.quoting(logs: "\(directory)/logs") ?? error
-        }
-    }
-
-    private func stand(
-        _ directory: String, _ configuration: ClusterConfiguration, _ tools: FaultTools
-    ) async throws -> Outcome {
-        let ground = try await Ground.lay(configuration, options, runtime: runtime)
-        do {
-            let outcome = try await suffer(directory, ground, tools)
-            await ground.stop()
-            return outcome
-        } catch {
-            await ground.stop()
-            throw error
         }
     }
 
@@ -151,14 +138,10 @@ package struct ChaosRun: Sendable {
         let stage = ChaosStage(
             scenario: scenario, options: options, directory: directory, ground: ground, tools: tools,
             driver: try driver(directory, ground, history), history: history, runtime: runtime, watch: watch)
-        do {
+        return try await withCleanUp({ await leave(stage) }) {
             let outcome = try await stage.play()
             await beforeEnd(outcome.result)
-            await leave(stage)
             return outcome
-        } catch {
-            await leave(stage)
-            throw error
         }
     }
 

@@ -38,14 +38,13 @@ package struct StoreVerification: Sendable {
         let keys: RQKeys = try RQKeys(prefix: "rq:" + name)
         let client: RedisClient = RedisClient(
             store, scripts: JobScripts.all, transport: transport, runtime: runtime)
-        let outcome: Result<ChaosRun.Outcome, any Error>
-        do { outcome = .success(try await judge(client, keys, in: directory, onFailover)) } catch {
-            outcome = .failure(error)
+        return try await withCleanUp {
+            // Also when the run was interrupted.
+            try? await runtime.shielded { try await client.deleteKeys(prefix: keys.prefix + ":") }
+            await client.close()
+        } after: {
+            try await judge(client, keys, in: directory, onFailover)
         }
-        // Also when the run was interrupted.
-        try? await runtime.shielded { try await client.deleteKeys(prefix: keys.prefix + ":") }
-        await client.close()
-        return try outcome.get()
     }
 
     private func judge(

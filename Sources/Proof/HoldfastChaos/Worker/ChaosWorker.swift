@@ -54,11 +54,7 @@ package struct ChaosWorker: Sendable {
             name: name, directory: directory, settings: settings,
             programLine: JobProgram.line(program, in: directory), store: store, locks: locks, history: history,
             runtime: runtime, log: log)
-        do { try await work(seat, beside: accomplice(seat)) } catch {
-            await close(seat)
-            throw error
-        }
-        await close(seat)
+        try await withCleanUp({ await close(seat) }) { try await work(seat, beside: accomplice(seat)) }
     }
 
     /// The usual sockets, unless the run lacks a protection that is part of what is sent to the lock nodes.

@@ -1,3 +1,4 @@
+import HoldfastChaos
 import HoldfastCluster
 import HoldfastLocks
 import HoldfastRedis
@@ -65,7 +66,7 @@ extension BenchServers.Links {
             configuration = LockClusterConfiguration(store: store)
         }
         let locks = try await LockCluster.connect(configuration, transport: transport)
-        return try await locks.closing {
+        return try await withCleanUp({ await locks.close() }) {
             try await locks.waitForAllNodes()
             try await cutOff()
             return try await body(locks)

@@ -1,6 +1,7 @@
 import HoldfastAgents
+import HoldfastChaos
 import HoldfastJobs
-package import HoldfastLocks
+import HoldfastLocks
 import HoldfastRedis
 import HoldfastRuntime
 import Logging
@@ -18,10 +19,7 @@ extension AgentRuns {
 
 /// Calls `body`, and closes the clients afterwards.
 func closing<Value>(_ clients: [RedisClient], after body: () async throws -> Value) async throws -> Value {
-    let result: Result<Value, any Error>
-    do { result = .success(try await body()) } catch { result = .failure(error) }
-    for client in clients { await client.close() }
-    return try result.get()
+    try await withCleanUp({ for client in clients { await client.close() } }, after: body)
 }
 
 extension RedisClient {
@@ -39,14 +37,6 @@ extension RedisClient {
 }
 
 extension LockCluster {
-    /// Calls `body`, and closes this client afterwards.
-    package func closing<Value>(after body: () async throws -> Value) async throws -> Value {
-        let result: Result<Value, any Error>
-        do { result = .success(try await body()) } catch { result = .failure(error) }
-        await close()
-        return try result.get()
-    }
-
     /// Waits for a second at most. A majority is enough to connect, but not to keep the counters in step.
     func waitForAllNodes() async throws {
         let lastLook: Instant = runtime.now.advanced(by: .seconds(1))

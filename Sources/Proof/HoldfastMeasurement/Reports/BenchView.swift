@@ -1,3 +1,4 @@
+import HoldfastChaos
 import HoldfastRuntime
 import HoldfastTerminal
 
@@ -19,10 +20,7 @@ final class BenchView: Sendable {
                 try? view?.show(["\(second) s, \(title)"])
             }
         }
-        let result: Result<Value, any Error>
-        do { result = .success(try await body()) } catch { result = .failure(error) }
-        await clock.end()
-        return try result.get()
+        return try await withCleanUp(clock.end, after: body)
     }
 
     /// Keeps a line on the screen.

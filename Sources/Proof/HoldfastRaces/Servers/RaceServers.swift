@@ -83,10 +83,7 @@ public struct RaceServers: Sendable {
     ) async throws -> Value {
         var servers = RaceServers()
         servers.areAllOwn = areAllOwn
-        let result: Result<Value, any Error>
-        do { result = .success(try await servers.using(upstreams, body)) } catch { result = .failure(error) }
-        await servers.proxy.close()
-        return try result.get()
+        return try await withCleanUp(servers.proxy.close) { try await servers.using(upstreams, body) }
     }
 
     /// Runs `body` with these servers in the place of those that have the same roles.
@@ -95,13 +92,10 @@ public struct RaceServers: Sendable {
         let roles = Set(new.map(\.role))
         servers.upstreams = upstreams.filter { !roles.contains($0.role) } + new
         servers.inspector = ServerInspector(servers.upstreams)
-        let result: Result<Value, any Error>
-        do {
+        return try await withCleanUp(servers.inspector.close) {
             for role in roles { try await servers.connect(role) }
-            result = .success(try await body(servers))
-        } catch { result = .failure(error) }
-        await servers.inspector.close()
-        return try result.get()
+            return try await body(servers)
+        }
     }
 
     private mutating func connect(_ role: ServerRole) async throws {

@@ -1,4 +1,5 @@
 import Foundation
+import HoldfastChaos
 import HoldfastProcess
 import HoldfastRuntime
 
@@ -15,15 +16,12 @@ extension RaceServers {
         if let serve { server = try await WebServer(serve, on: self, timeout: options.timeout) }
         let subject = CommandSubject(
             lines: [.a: a, .b: b, .setup: setup, .observe: observe], servers: self, server: server, refusals: refusals)
-        let result: Result<RaceReport, any Error>
-        do {
+        return try await withCleanUp({ await server?.stop() }) {
             try await server?.start()
             let report = try await RaceSearch.run(subject, on: self, options)
             try await server?.requireRunning()
-            result = .success(report)
-        } catch { result = .failure(error) }
-        await server?.stop()
-        return try result.get()
+            return report
+        }
     }
 }
 
