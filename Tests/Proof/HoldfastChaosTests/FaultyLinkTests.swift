@@ -23,7 +23,8 @@ import Testing
     private func withLink(_ body: (Bench) async throws -> Void) async throws {
         try await RedisServer.with { server in
             let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-            let link = try await FaultyLink.start(server.port, on: group, runtime: LiveRuntime())
+            let relay = Relay(to: .tcp(host: "127.0.0.1", port: server.port), on: group.next())
+            let link = try await FaultyLink.start(relay, runtime: LiveRuntime())
             var configuration = try RedisConfiguration(url: "redis://127.0.0.1:\(link.port)")
             configuration.commandTimeout = .seconds(10)
             // A refused write waits for this in real time. Each write that needs a new connection is repeated.

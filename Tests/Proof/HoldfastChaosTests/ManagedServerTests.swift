@@ -7,17 +7,14 @@ import Testing
 /// Verifying on servers that tell little about themselves.
 @Suite(.timeLimit(.minutes(1))) struct ManagedServerTests {
     @Test func aTunnelKeepsThePromisesOfItsURL() async throws {
-        let tunnels = Tunnels(tls: nil)
-        let plain = try RedisConfiguration(url: try await tunnels.url(for: "unix:///a?eviction=never&failover=never"))
-        await tunnels.close()
+        let url = try await Proxies.with(["unix:///a?eviction=never&failover=never"]) { $0.urls[0] }
+        let plain = try RedisConfiguration(url: url)
         #expect(plain.neverEvicts && plain.neverFailsOver)
     }
 
     @Test(arguments: ["", "?socket_connect_timeout=5.0&socket_timeout=0.25"])
     func aTunnelKeepsTheTimeoutsOfItsURLAndAddsNone(_ query: String) async throws {
-        let tunnels = Tunnels(tls: nil)
-        let url = try await tunnels.url(for: "unix:///a" + query)
-        await tunnels.close()
+        let url = try await Proxies.with(["unix:///a" + query]) { $0.urls[0] }
         #expect(url.hasSuffix("/0" + query))
     }
 

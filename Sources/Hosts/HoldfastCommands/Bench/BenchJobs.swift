@@ -144,24 +144,10 @@ struct BenchJobs: AsyncParsableCommand {
         let server = redis == nil ? plain : try passwords.store.applied(to: [plain], variable: GivenVariable.text)[0]
         let servers = try BenchServers(store: (url, server), tls: provider, areTemporary: redis == nil)
             .behind(delay: common.delay.duration)
-        func reached(at url: String) throws -> RedisConfiguration {
-            var proxy = try RedisConfiguration(url: url)
-            proxy.passwordSource = server.passwordSource
-            return proxy
-        }
-        let inLinks: BenchFault.Kind? = strike == nil ? fault?.kind : nil
-        guard common.isDelayed || inLinks != nil else {
-            return try await measure(session, servers, server, NIOTransport(tls: provider), strike)
-        }
-        guard server.sentinels == nil, server.partition == nil else { throw BenchMistake.linkedSentinels }
-        try await DelayedNetwork.with([url], delays: [common.delay.duration], tls: provider) { urls in
-            guard let inLinks else {
-                return try await measure(session, servers, try reached(at: urls[0]), NIOTransport(), strike)
-            }
-            try await BreakableLinks.with(urls) { links in
-                let strike: BenchFault = BenchFault(inLinks, count: nil, in: links)
-                try await measure(session, servers, try reached(at: links.urls[0]), NIOTransport(), strike)
-            }
+        let inProxy: BenchFault.Kind? = strike == nil ? fault?.kind : nil
+        try await servers.withLinks(forFaults: inProxy != nil) { links in
+            let fault = strike ?? inProxy.map { BenchFault($0, count: nil, in: links.proxies) }
+            try await measure(session, servers, links.store ?? server, links.transport, fault)
         }
     }
 

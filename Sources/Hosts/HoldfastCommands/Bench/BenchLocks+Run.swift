@@ -111,7 +111,7 @@ extension BenchLocks: LockNodeStarter {
         if let cluster, strikesProcesses {
             return try await run(on: nodes, BenchFault(fault.kind, count: count, of: cluster, used: nodes.count))
         }
-        return try await BreakableLinks.with(nodes) {
+        return try await Proxies.with(nodes, forFaults: true) {
             try await run(on: $0.urls, BenchFault(fault.kind, count: count, in: $0))
         }
     }
@@ -143,8 +143,8 @@ extension BenchLocks: LockNodeStarter {
             guard common.isDelayed || nodeDelay != nil || fault != nil else {
                 return try await measureOurs(session, servers, on: nodes, of: cluster)
             }
-            try await DelayedNetwork.with(nodes, delays: servers.nodeDelays, tls: try tls(for: nodes)) {
-                try await measureOurs(session, servers, on: $0, of: cluster)
+            try await Proxies.with(nodes, delays: servers.nodeDelays, tls: try tls(for: nodes)) {
+                try await measureOurs(session, servers, on: $0.urls, of: cluster)
             }
         }
         if let given { return try await reach(given, of: nil) }
@@ -198,9 +198,9 @@ extension BenchLocks: LockNodeStarter {
             func reach(_ nodes: [String]) async throws {
                 let servers = try servers(nodes)
                 let delays = servers.nodeDelays + [common.delay.duration]
-                try await DelayedNetwork.with(nodes + cluster.storeURLs, delays: delays, tls: try tls(for: nodes)) {
+                try await Proxies.with(nodes + cluster.storeURLs, delays: delays, tls: try tls(for: nodes)) {
                     try await measure(
-                        contestants, session, servers, on: $0.dropLast(), store: $0[nodes.count], of: cluster)
+                        contestants, session, servers, on: $0.urls.dropLast(), store: $0.urls[nodes.count], of: cluster)
                 }
             }
             guard given == nil, contestants.contains(where: { $0.server == .postgreSQL }) else {

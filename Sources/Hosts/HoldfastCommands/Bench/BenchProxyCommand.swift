@@ -19,8 +19,8 @@ struct BenchProxyCommand: AsyncParsableCommand {
     func run() async throws {
         // The proxy passes bytes on without reading them, so the servers may speak any protocol.
         let servers = ports.map { "redis://127.0.0.1:\($0)" }
-        try await DelayedNetwork.with(servers, delays: ports.map { _ in delay.duration }) { urls in
-            try Output.standard.jsonLine(urls.map { URLComponents(string: $0)?.port })
+        try await Proxies.with(servers, delays: ports.map { _ in delay.duration }) { proxies in
+            try Output.standard.jsonLine(proxies.urls.map { URLComponents(string: $0)?.port })
             while try Interruption.reading({ readLine() }) != nil {}
         }
     }

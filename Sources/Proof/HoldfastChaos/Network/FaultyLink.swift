@@ -40,9 +40,8 @@ final class FaultyLink: Sendable {
         var pairs: [ObjectIdentifier: LinkPair] = [:]
     }
 
-    private let target: (host: String, port: Int)
-    /// All connections are served here, and faults come and go here: no piece sees half of a change.
-    private let loop: any EventLoop
+    /// Faults come and go on its event loop, so that no piece sees half of a change.
+    private let relay: Relay
     private let tap: (wiretap: Wiretap, node: Int)?
     private let runtime: any Runtime
     private let state = Mutex(State())
@@ -50,34 +49,26 @@ final class FaultyLink: Sendable {
     private let listener = Mutex<(any Channel)?>(nil)
     let reserve: PortReserve
 
-    private init(
-        to target: (host: String, port: Int), on loop: any EventLoop, _ reserve: PortReserve,
-        tap: (wiretap: Wiretap, node: Int)?, runtime: any Runtime
-    ) {
+    private init(_ relay: Relay, tap: (wiretap: Wiretap, node: Int)?, runtime: any Runtime) throws {
+        self.relay = relay
         self.tap = tap
-        self.target = target
-        self.reserve = reserve
-        self.loop = loop
         self.runtime = runtime
+        reserve = try PortReserve()
     }
 
     /// Listens on a free port of this machine, and connects to the server for each connection there.
     /// - Parameter tap: What records the commands that pass, and the server's number for it.
-    static func start(
-        to host: String = "127.0.0.1", _ port: Int, on group: any EventLoopGroup,
-        tap: (wiretap: Wiretap, node: Int)? = nil, runtime: any Runtime
-    ) async throws -> FaultyLink {
-        let link = FaultyLink(to: (host, port), on: group.next(), try PortReserve(), tap: tap, runtime: runtime)
+    static func start(_ relay: Relay, tap: (wiretap: Wiretap, node: Int)? = nil, runtime: any Runtime) async throws
+        -> FaultyLink
+    {
+        let link = try FaultyLink(relay, tap: tap, runtime: runtime)
         try await link.listen()
         return link
     }
 
     private func listen() async throws {
-        let channel = try await ServerBootstrap(group: loop)
+        let channel = try await relay.listener(admit: admit, join: join)
             .serverChannelOption(.socketOption(NIOBSDSocket.Option(rawValue: SO_REUSEPORT)), value: 1)
-            .childChannelOption(.autoRead, value: false)
-            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .childChannelInitializer { self.accept($0) }
             .bind(host: "127.0.0.1", port: port).get()
         listener.withLock { $0 = channel }
     }
@@ -96,7 +87,7 @@ final class FaultyLink: Sendable {
         let isRefusing = fault?.kind == .refuse
         if isRefusing { try? await listener.withLock { $0.take() }?.close() }
         // Fails only when the loop is shut down, and with it all connections.
-        try? await loop.submit { self.change(to: fault) }.get()
+        try? await relay.loop.submit { self.change(to: fault) }.get()
         if !isRefusing, listener.withLock({ $0 == nil }) { try await listen() }
     }
 
@@ -104,7 +95,7 @@ final class FaultyLink: Sendable {
     func isRefusing() async -> Bool {
         do {
             let address = try SocketAddress(ipAddress: "127.0.0.1", port: port)
-            try await ClientBootstrap(group: loop).connect(to: address).get().close()
+            try await ClientBootstrap(group: relay.loop).connect(to: address).get().close()
             return false
         } catch let error as IOError where error.errnoCode == ECONNREFUSED {
             count { $0.refusals += 1 }
@@ -135,53 +126,35 @@ final class FaultyLink: Sendable {
 
     private func count(_ change: (inout Counters) -> Void) { state.withLock { change(&$0.counters) } }
 
-    private func accept(_ client: any Channel) -> EventLoopFuture<Void> {
-        if isCut {
-            count { $0.resets += 1 }
-            LinkPair.reset(client)
-            return client.eventLoop.makeSucceededVoidFuture()
-        }
+    @Sendable private func admit() -> Bool {
+        guard !turnsAway() else { return false }
         count { $0.connections += 1 }
-        return ClientBootstrap(group: loop)
-            .channelOption(.autoRead, value: false)
-            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .connect(host: target.host, port: target.port)
-            .flatMap { server in self.join(client, server) }
-            .flatMapError { _ in
-                // The server is down: so it seems to the client.
-                LinkPair.reset(client)
-                return client.eventLoop.makeSucceededVoidFuture()
-            }
+        return true
     }
 
-    private var isCut: Bool { state.withLock { $0.fault?.cuts == true } }
+    /// Whether a new connection is reset. It is counted then.
+    private func turnsAway() -> Bool {
+        guard state.withLock({ $0.fault?.cuts == true }) else { return false }
+        count { $0.resets += 1 }
+        return true
+    }
 
-    private func join(_ client: any Channel, _ server: any Channel) -> EventLoopFuture<Void> {
-        // Since it was accepted.
-        if isCut {
-            count { $0.resets += 1 }
-            for half in [client, server] { LinkPair.reset(half) }
-            return client.eventLoop.makeSucceededVoidFuture()
-        }
+    @Sendable private func join(_ client: any Channel, _ server: any Channel) -> Relay.Reader? {
+        // The fault may have begun since the client was admitted.
+        if turnsAway() { return nil }
         let pair = LinkPair(
             client: client, server: server, tap: tap.map { TappedConnection($0.wiretap, node: $0.node) })
         state.withLock { $0.pairs[ObjectIdentifier(pair)] = pair }
-        for (half, direction) in [(client, LinkFault.Direction.request), (server, .reply)] {
-            half.closeFuture.whenComplete { _ in
-                pair.ended(half)
-                if !client.isActive && !server.isActive {
-                    self.state.withLock { _ = $0.pairs.removeValue(forKey: ObjectIdentifier(pair)) }
-                }
+        return { bytes, side in
+            if let bytes { return self.treat(bytes, side == .client ? .request : .reply, of: pair) }
+            pair.ended(side)
+            if !client.isActive && !server.isActive {
+                self.state.withLock { _ = $0.pairs.removeValue(forKey: ObjectIdentifier(pair)) }
             }
-            do {
-                try half.pipeline.syncOperations.addHandler(
-                    ByteReader { bytes in self.relay(bytes, direction, of: pair) })
-            } catch { return client.eventLoop.makeFailedFuture(error) }
         }
-        return client.setOption(.autoRead, value: true).and(server.setOption(.autoRead, value: true)).map { _ in }
     }
 
-    private func relay(_ bytes: ByteBuffer, _ direction: LinkFault.Direction, of pair: LinkPair) {
+    private func treat(_ bytes: ByteBuffer, _ direction: LinkFault.Direction, of pair: LinkPair) {
         let fault = state.withLock { $0.fault }
         switch fault?.treatment(of: direction) ?? .pass {
         case .pass:

@@ -1,4 +1,3 @@
-import Glibc
 import NIOCore
 
 /// One connection through a link: the client's half, the server's half, and what is on its way between them.
@@ -94,8 +93,8 @@ final class LinkPair: @unchecked Sendable {
 
     /// One half has ended. The other goes on as long as something is on its way to it: a request whose sender has given
     /// up still arrives.
-    func ended(_ half: any Channel) {
-        if half === client {
+    func ended(_ side: Relay.Side) {
+        if side == .client {
             clientIsGone = true
             tap?.clientEnded()
         } else {
@@ -113,14 +112,6 @@ final class LinkPair: @unchecked Sendable {
 
     /// Ends both halves at once, with a reset.
     func reset() {
-        for half in [client, server] { LinkPair.reset(half) }
-    }
-
-    static func reset(_ channel: any Channel) {
-        // Without lingering the kernel sends RST instead of FIN.
-        let isSet =
-            (channel as? any SocketOptionProvider)?.setSoLinger(linger(l_onoff: 1, l_linger: 0))
-            ?? channel.eventLoop.makeSucceededVoidFuture()
-        isSet.whenComplete { _ in channel.close(promise: nil) }
+        for half in [client, server] { Relay.reset(half) }
     }
 }

@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastRuntime
 import NIOCore
 import NIOPosix
@@ -24,9 +23,8 @@ final class Links: Sendable {
         for _ in 0..<workers {
             var row: [FaultyLink] = []
             for (number, node) in nodes.enumerated() {
-                row.append(
-                    try await FaultyLink.start(
-                        to: node.host, node.port, on: group, tap: tap.map { ($0, number) }, runtime: runtime))
+                let relay = Relay(to: node.address, on: group.next())
+                row.append(try await FaultyLink.start(relay, tap: tap.map { ($0, number) }, runtime: runtime))
             }
             links.append(row)
         }
@@ -34,15 +32,7 @@ final class Links: Sendable {
     }
 
     /// Where a worker finds the nodes.
-    func urls(for worker: Int) -> [String] {
-        zip(links[worker], nodes).map { link, node in
-            // Passwords and databases stay as they are.
-            var parts = URLComponents(string: node.url)
-            parts?.host = "127.0.0.1"
-            parts?.port = link.port
-            return parts?.string ?? "redis://127.0.0.1:\(link.port)"
-        }
-    }
+    func urls(for worker: Int) -> [String] { zip(nodes, links[worker]).map { $0.url(through: $1.port) } }
 
     func link(_ link: FaultPlan.Link) -> FaultyLink { links[link.worker][link.node] }
 

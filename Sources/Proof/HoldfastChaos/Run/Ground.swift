@@ -1,3 +1,4 @@
+import Foundation
 import HoldfastCluster
 import HoldfastRedis
 import HoldfastRuntime
@@ -9,6 +10,16 @@ struct Ground: Sendable {
         var url: String
         var host: String
         var port: Int
+
+        var address: RedisAddress { .tcp(host: host, port: port) }
+
+        /// The URL of a proxy on this machine. Passwords and databases stay as they are.
+        func url(through port: Int) -> String {
+            var parts = URLComponents(string: url)
+            parts?.host = "127.0.0.1"
+            parts?.port = port
+            return parts?.string ?? "redis://127.0.0.1:\(port)"
+        }
     }
 
     let nodes: [Node]

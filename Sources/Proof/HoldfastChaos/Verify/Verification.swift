@@ -70,28 +70,18 @@ package struct Verification: Sendable {
         defer { try? FileManager.default.removeItem(atPath: directory) }
         try FileManager.default.createDirectory(
             atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-        let tunnels = Tunnels(tls: options.tls)
-        do {
-            let outcome = try await run(in: directory, tunnels)
-            await tunnels.close()
-            return outcome
-        } catch {
-            await tunnels.close()
-            throw error
-        }
-    }
-
-    private func run(in directory: String, _ tunnels: Tunnels) async throws -> ChaosRun.Outcome {
         func run(on nodes: [String]) async throws -> ChaosRun.Outcome {
-            if let store = options.store { return try await judge(nodes, try await tunnels.url(for: store), directory) }
-            return try await withTemporaryCluster(nodes: 0, stores: 1, runtime: runtime) { own in
-                try await judge(nodes, own.storeURLs[0], directory)
+            // Links stand only before plain TCP, and adapters need not know certificates.
+            try await Proxies.with(nodes + [options.store].compactMap(\.self), tls: options.tls) { proxies in
+                let nodes = Array(proxies.urls.prefix(nodes.count))
+                if options.store != nil { return try await judge(nodes, proxies.urls[nodes.count], directory) }
+                return try await withTemporaryCluster(nodes: 0, stores: 1, runtime: runtime) { own in
+                    try await judge(nodes, own.storeURLs[0], directory)
+                }
             }
         }
-        if let request = options.newNodes { return try await request.withServers(runtime: runtime, run) }
-        var nodes: [String] = []
-        for node in options.nodes { nodes.append(try await tunnels.url(for: node)) }
-        return try await run(on: nodes)
+        guard let request = options.newNodes else { return try await run(on: options.nodes) }
+        return try await request.withServers(runtime: runtime, run)
     }
 
     private func judge(_ nodes: [String], _ store: String, _ directory: String) async throws -> ChaosRun.Outcome {

@@ -28,7 +28,7 @@ package struct BenchFault: Sendable {
 
     private enum Target: Sendable {
         case servers([ClusterMember], of: LocalCluster)
-        case links(BreakableLinks, count: Int)
+        case links(Proxies, count: Int)
     }
 
     private let kind: Kind
@@ -50,7 +50,7 @@ package struct BenchFault: Sendable {
 
     /// Strikes the links to the servers. That harms no server, and can be repeated.
     /// - Parameter count: The number of lock nodes to strike; nil for a store.
-    package init(_ kind: Kind, count: Int?, in links: BreakableLinks) {
+    package init(_ kind: Kind, count: Int?, in links: Proxies) {
         self.kind = kind
         target = .links(links, count: count ?? 1)
         whom = count.map { "\($0) of \(links.urls.count) lock nodes" } ?? "the store"
@@ -76,10 +76,10 @@ package struct BenchFault: Sendable {
         switch target {
         case .servers(let victims, let cluster): return try await strike(victims, of: cluster, from: start, for: span)
         case .links(let links, let count):
-            try await links.set(kind == .pause ? .stall : .cut, first: count)
+            try await links.set(kind == .pause ? .stall : .cut, on: 0..<count)
             let began: Instant = runtime.now
             try await runtime.sleep(for: span / 3)
-            try await links.set(nil, first: count)
+            try await links.set(nil, on: 0..<count)
             return record("\(whom) \(kind == .pause ? "stalled" : "cut off")", since: began, from: start)
         }
     }

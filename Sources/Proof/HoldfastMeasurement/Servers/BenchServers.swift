@@ -1,4 +1,4 @@
-import HoldfastChaos
+package import HoldfastChaos
 package import HoldfastCluster
 package import HoldfastRedis
 import HoldfastRuntime
@@ -22,10 +22,12 @@ package struct BenchServers: Sendable {
         package let nodes: [RedisConfiguration]
         package let nodeURLs: [String]
         package let transport: NIOTransport
-        fileprivate let breakable: BreakableLinks
+        package let proxies: Proxies
+        /// The positions among the proxies of the nodes that are to be down.
+        fileprivate let down: [Int]
 
-        /// Cuts off the nodes that are to be down. Call it when the clients have connected.
-        package func cutOff() async throws { try await breakable.set(.cut, first: breakable.urls.count) }
+        /// Cuts those nodes off. Call it when the clients have connected.
+        package func cutOff() async throws { try await proxies.set(.cut, on: down) }
     }
 
     private(set) var store: Server?
@@ -82,30 +84,29 @@ package struct BenchServers: Sendable {
     }
 
     /// Starts a proxy before each server that is delayed or will be down. Clients reach the others directly.
-    package func withLinks<Value>(_ body: (Links) async throws -> Value) async throws -> Value {
-        let proxied = all.filter { $0.delay > .zero || $0.isDown }
+    /// - Parameter forFaults: Whether all servers get one.
+    package func withLinks<Value>(forFaults: Bool = false, _ body: (Links) async throws -> Value) async throws -> Value
+    {
+        let proxied = all.filter { $0.delay > .zero || $0.isDown || forFaults }
         guard proxied.allSatisfy({ $0.configuration?.sentinels == nil && $0.configuration?.partition == nil }) else {
             throw BenchMistake.linkedSentinels
         }
-        return try await DelayedNetwork.with(proxied.map(\.url), delays: proxied.map(\.delay), tls: tls) { delayed in
-            var urls = Dictionary(uniqueKeysWithValues: zip(proxied.map(\.role), delayed))
-            let down = proxied.filter(\.isDown).map(\.role)
-            return try await BreakableLinks.with(down.compactMap { urls[$0] }) { breakable in
-                urls.merge(zip(down, breakable.urls)) { $1 }
-                func reached(_ server: Server) throws -> RedisConfiguration? {
-                    guard let url = urls[server.role], var configuration = server.configuration else {
-                        return server.configuration
-                    }
-                    configuration.address = try RedisConfiguration(url: url).address
-                    configuration.secure = false
-                    return configuration
+        return try await Proxies.with(proxied.map(\.url), delays: proxied.map(\.delay), forFaults: true, tls: tls) {
+            proxies in
+            let urls = Dictionary(uniqueKeysWithValues: zip(proxied.map(\.role), proxies.urls))
+            func reached(_ server: Server) throws -> RedisConfiguration? {
+                guard let url = urls[server.role], var configuration = server.configuration else {
+                    return server.configuration
                 }
-                return try await body(
-                    Links(
-                        store: try store.flatMap(reached), nodes: try nodes.compactMap(reached),
-                        nodeURLs: nodes.map { urls[$0.role] ?? $0.url }, transport: NIOTransport(tls: tls),
-                        breakable: breakable))
+                configuration.address = try RedisConfiguration(url: url).address
+                configuration.secure = false
+                return configuration
             }
+            return try await body(
+                Links(
+                    store: try store.flatMap(reached), nodes: try nodes.compactMap(reached),
+                    nodeURLs: nodes.map { urls[$0.role] ?? $0.url }, transport: NIOTransport(tls: tls),
+                    proxies: proxies, down: proxied.indices.filter { proxied[$0].isDown }))
         }
     }
 

@@ -1,4 +1,5 @@
 import HoldfastChaos
+import HoldfastRedis
 import HoldfastRuntime
 import NIOCore
 import NIOPosix
@@ -48,31 +49,20 @@ final class Proxy: Sendable {
     }
 
     private func bootstrap(for caller: Racer?, to server: Upstream) -> ServerBootstrap {
-        ServerBootstrap(group: loop)
-            .childChannelOption(.autoRead, value: false)
-            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .childChannelInitializer { client in
-                ClientBootstrap(group: self.loop).connect(host: server.host, port: server.port)
-                    .flatMapThrowing { try self.join([.client: client, .server: $0], server, caller) }
-                    .flatMap { client.setOption(.autoRead, value: true) }
+        Relay(to: .tcp(host: server.host, port: server.port), on: loop).listener(join: { client, upstream in
+            let id: Int = self.state.withLock { state in
+                state.connectionCount += 1
+                state.channels[state.connectionCount] = [.client: client, .server: upstream]
+                state.traffic.open(state.connectionCount, to: server.role, node: server.node, for: caller)
+                return state.connectionCount
             }
-    }
-
-    private func join(_ channels: [Traffic.Side: any Channel], _ server: Upstream, _ caller: Racer?) throws {
-        let id: Int = state.withLock { state in
-            state.connectionCount += 1
-            state.channels[state.connectionCount] = channels
-            state.traffic.open(state.connectionCount, to: server.role, node: server.node, for: caller)
-            return state.connectionCount
-        }
-        for (side, channel) in channels {
-            channel.closeFuture.whenComplete { _ in
+            return { bytes, sender in
+                let side: Traffic.Side = sender == .client ? .client : .server
+                if let bytes { return self.apply { $0.receive(bytes, from: side, on: id) } }
                 self.apply { $0.closed(side, on: id) }
                 if side == .server { self.state.withLock { $0.channels[id] = nil } }
             }
-            try channel.pipeline.syncOperations.addHandler(
-                ByteReader { bytes in self.apply { $0.receive(bytes, from: side, on: id) } })
-        }
+        })
     }
 
     private func apply<Value: Sendable>(_ body: (inout Traffic) -> Value) -> Value {
