@@ -51,18 +51,18 @@ struct ApplicationReport {
         let rows: [[String]] = notableRuns.prefix(Self.mostRuns).map { run in
             let own: [RunExecution] = byRun[run] ?? []
             let faults: [String] = own.flatMap(\.faults).map {
-                HTMLReport.escape("\(Plot.number(Double($0.began) / 1e9)) s: \($0)")
+                HTML.escape("\(Plot.number(Double($0.began) / 1e9)) s: \($0)")
             }
             return [
-                HTMLReport.escape(run)
-                    + (violated.contains(run) ? " <span class=\"badge invalid\">violated</span>" : ""),
-                HTMLReport.escape(statuses[run]?.first?.value[1].text ?? "lost"),
-                HTMLReport.escape(own.map(\.worker).joined(separator: " → ")), faults.joined(separator: "<br>"),
+                HTML.escape(run)
+                    + (violated.contains(run) ? " " + HTML.badge("violated", .invalid) : ""),
+                HTML.escape(statuses[run]?.first?.value[1].text ?? "lost"),
+                HTML.escape(own.map(\.worker).joined(separator: " → ")), faults.joined(separator: "<br>"),
             ]
         }
         let rest: Int = notableRuns.count - rows.count
-        return HTMLTable.text(["run", "status", "workers", "faults"], rows, texts: [1, 2, 3])
-            + (rest > 0 ? "<p class=\"figures\">Faults have hit \(rest) more runs.</p>" : "")
+        return HTML.table(["run", "status", "workers", "faults"], rows, texts: [1, 2, 3])
+            + (rest > 0 ? HTML.note("Faults have hit \(rest) more runs.") : "")
     }
 
     var logs: String {
@@ -70,9 +70,9 @@ struct ApplicationReport {
             ($0.value[0].text ?? "", ($0.value[1].list ?? []).compactMap(\.text))
         }.sorted { $0.name.compare($1.name, options: .numeric) == .orderedAscending }
         let shown: [String] = logs.filter { !$0.lines.isEmpty }.map { name, lines in
-            "<details><summary>\(HTMLReport.escape(name)) <span class=\"figures\">"
+            "<details><summary>\(HTML.escape(name)) <span class=\"figures\">"
                 + "\(lines.count == 1 ? "its last line" : "its last \(lines.count) lines")</span></summary>"
-                + "<pre>\(HTMLReport.escape(lines.joined(separator: "\n")))</pre></details>"
+                + "<pre>\(HTML.escape(lines.joined(separator: "\n")))</pre></details>"
         }
         return shown.isEmpty && !logs.isEmpty ? "<p>No process has written anything.</p>" : shown.joined()
     }

@@ -1,6 +1,6 @@
 /// How the page looks, by day and by night, on a desk and on a phone.
-package enum HTMLStyle {
-    package static let sheet = """
+enum HTMLStyle {
+    static let sheet = """
         :root{--paper:#fbfaf7;--card:#fff;--ink:#1d2330;--soft:#667085;--line:#e6e2d9;--good:#1f7a4d;--bad:#b3261e;
         --doubt:#b87a00;--fault:#e3a008;--work:#8fb3dd;--c0:#3b6fb6;--c1:#2a9d8f;--c2:#7b5ea7;--c3:#c2557a;--c4:#5b8c3a;
         --c5:#4b7a99;--c6:#8a6d3b;--c7:#59616f}
@@ -19,7 +19,7 @@ package enum HTMLStyle {
         table{border-collapse:collapse;width:100%}td,th{padding:.45rem 1rem .45rem 0;vertical-align:top;
         border-bottom:1px solid var(--line);text-align:left}th{color:var(--soft);font-weight:500;font-size:.85rem}
         .n{text-align:right;font-variant-numeric:tabular-nums;white-space:nowrap}
-        .figures{color:var(--soft);font-size:.9rem}
+        .figures,.note{color:var(--soft);font-size:.9rem}.note{margin:.3rem 0 .8rem}.legend+table{margin-top:1rem}
         .badge{display:inline-block;font-size:.75rem;font-weight:600;padding:.15em .7em;border-radius:1em;color:#fff;
         vertical-align:middle;white-space:nowrap}
         .badge.valid{background:#1f7a4d}.badge.invalid{background:#b3261e}.badge.unknown{background:#8a5a00}
@@ -43,8 +43,8 @@ package enum HTMLStyle {
         .legend{color:var(--soft);font-size:.85rem;margin:.6rem 0 0}.legend span{display:inline-block;
         margin-right:1.2rem}i{display:inline-block;width:.9em;height:.6em;border-radius:2px;margin-right:.45em}
         .rule{stroke:var(--line);fill:none}.band{fill:var(--fault);opacity:.13}
-        .held{fill:none;stroke-width:9}.dots{stroke:var(--c0);stroke-width:3;stroke-linecap:round;fill:none}
-        .curve{fill:none;stroke-width:2}
+        .held{fill:none;stroke-width:9}.curve{fill:none;stroke-width:2}
+        .dots,.points{stroke-linecap:round;fill:none}.dots{stroke-width:3}.points{stroke-width:8}
         rect.fault,i.fault{fill:var(--fault);background:var(--fault)}
         rect.bad,i.bad{fill:var(--bad);background:var(--bad)}rect.lost,i.lost{fill:var(--ink);
         background:var(--ink)}.work{fill:var(--work);background:var(--work)}
@@ -60,7 +60,7 @@ package enum HTMLStyle {
         """
 
     /// Of clients, as shapes, strokes and swatches; and of the curves of percentiles.
-    private static let colours = ((0..<8).map { ("c\($0)", "c\($0)") } + [("quiet", "c0"), ("struck", "fault")])
+    private static let colours = ((0..<8).map { ("c\($0)", "c\($0)") } + [("struck", "fault")])
         .map { name, colour in
             "rect.\(name),circle.\(name){fill:var(--\(colour))}path.\(name){stroke:var(--\(colour))}"
                 + "i.\(name){background:var(--\(colour))}"

@@ -1,7 +1,7 @@
 import HoldfastHistory
 
 /// Verdicts in the XML that CI servers read: a suite for each run, a case for each guarantee.
-package enum JUnitReport {
+enum JUnitReport {
     /// - Parameter gaps: What had to happen in one of the runs, but did not.
     static func text(_ results: [ChaosResult], _ hunts: [MutantHunt], gaps: [String] = []) -> String {
         var suites: [JUnitSuite] = results.map(suite)
@@ -51,21 +51,5 @@ package enum JUnitReport {
         JUnitSuite.Case(
             "\(hunt.mutant.rawValue) is found", in: hunt.scenario, hunt.isFound ? .passed : .failure,
             message: "it survived \(hunt.runs) runs")
-    }
-
-    /// For text and attributes; what XML cannot hold is left out.
-    package static func escape(_ text: String) -> String {
-        text.unicodeScalars.reduce(into: "") { escaped, scalar in
-            switch scalar {
-            case "&": escaped += "&amp;"
-            case "<": escaped += "&lt;"
-            case ">": escaped += "&gt;"
-            case "\"": escaped += "&quot;"
-            case "\n", "\t": escaped.unicodeScalars.append(scalar)
-            case _ where scalar.value >= 0x20 && scalar.value != 0x7F && !(0xFFFE...0xFFFF).contains(scalar.value):
-                escaped.unicodeScalars.append(scalar)
-            default: break
-            }
-        }
     }
 }

@@ -91,9 +91,9 @@ package struct JUnitSuite {
 private typealias Attributes = KeyValuePairs<String, (any CustomStringConvertible)?>
 
 private func tag(_ name: String, _ attributes: Attributes) -> String {
-    name + attributes.compactMap { name, value in value.map { " \(name)=\"\(JUnitReport.escape("\($0)"))\"" } }.joined()
+    name + attributes.compactMap { name, value in value.map { " \(name)=\"\(HTML.escape("\($0)"))\"" } }.joined()
 }
 
 private func element(_ name: String, _ attributes: Attributes, _ text: String) -> String {
-    "<" + tag(name, attributes) + (text.isEmpty ? "/>" : ">\(JUnitReport.escape(text))</\(name)>")
+    "<" + tag(name, attributes) + (text.isEmpty ? "/>" : ">\(HTML.escape(text))</\(name)>")
 }

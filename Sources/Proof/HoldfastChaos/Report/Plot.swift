@@ -7,7 +7,7 @@ import HoldfastHistory
 /// can be read on a phone, too.
 package struct Plot {
     /// Of the marks, before they are stretched.
-    package static let width = 950.0
+    static let width = 950.0
 
     private let end: Double
 
@@ -44,7 +44,7 @@ package struct Plot {
         let wide = max(1, x(to) - x(from))
         return "<rect class=\"\(style)\" x=\"\(Self.number(x(from)))\" y=\"\(Self.number(y))\" "
             + "width=\"\(Self.number(wide))\" height=\"\(Self.number(height))\">"
-            + "<title>\(HTMLReport.escape(title))</title></rect>"
+            + "<title>\(HTML.escape(title))</title></rect>"
     }
 
     /// All faults, over the whole height.
@@ -62,12 +62,12 @@ package struct Plot {
     }
 
     /// A horizontal line over the whole width.
-    package static func rule(y: Double) -> String { "<path class=\"rule\" d=\"M0 \(number(y))H\(number(width))\"/>" }
+    static func rule(y: Double) -> String { "<path class=\"rule\" d=\"M0 \(number(y))H\(number(width))\"/>" }
 
     /// - Parameters:
     ///   - names: What stands beside the marks, in a column of its own.
     ///   - axis: What stands below them, at these parts of the width.
-    package static func chart(
+    static func chart(
         height: Double, label: String, names: [String], marks: [String], axis: [(place: Double, text: String)]
     ) -> String {
         let tall = number(height)

@@ -55,7 +55,7 @@ struct Recovery {
         var rows = lines.map { line in
             let never = line.never == 0 ? "" : " <em>(\(line.never) too late to tell)</em>"
             return [
-                HTMLReport.escape(line.title) + never, "\(line.sinceBegun.count)", Self.middle(line.sinceBegun),
+                HTML.escape(line.title) + never, "\(line.sinceBegun.count)", Self.middle(line.sinceBegun),
                 Self.longest(line.sinceBegun), Self.middle(line.sinceHealed), Self.longest(line.sinceHealed),
             ]
         }
@@ -66,7 +66,7 @@ struct Recovery {
         }
         if rows.isEmpty { return "" }
         let heads = ["fault", "times", "half within", "longest", "from its end, half", "from its end, longest"]
-        return HTMLTable.text(heads, rows)
+        return HTML.table(heads, rows)
             + "<p class=\"legend\">Times until every lock that had been in use was granted again.</p>"
     }
 

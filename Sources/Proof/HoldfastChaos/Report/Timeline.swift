@@ -87,7 +87,7 @@ struct Timeline {
         var names = heads.map { "<text class=\"head\" x=\"0\" y=\"\(Plot.number($0.y + 16))\">\($0.title)</text>" }
         for row in all {
             let middle = Plot.number(row.y + Self.rowHeight / 2)
-            names.append("<text x=\"10\" y=\"\(Plot.number(row.y + 12.5))\">\(HTMLReport.escape(row.label))</text>")
+            names.append("<text x=\"10\" y=\"\(Plot.number(row.y + 12.5))\">\(HTML.escape(row.label))</text>")
             if let colour = row.colour {
                 names.append("<circle class=\"c\(colour)\" cx=\"3\" cy=\"\(middle)\" r=\"3\"/>")
             }
@@ -110,7 +110,7 @@ struct Timeline {
         }
         if !history.operations(HistoryFunction.run).isEmpty { entries.append(("work", "a job running")) }
         if !runExecutions.isEmpty { entries.append(("work", "a worker executes a run or a job")) }
-        return "<p class=\"legend\">\(entries.map { "<span><i class=\"\($0)\"></i>\($1)</span>" }.joined())</p>"
+        return HTML.legend(entries)
     }
 
     /// On the rows of workers, and on the rows of runs in the colours of the workers and with the faults that hit them.

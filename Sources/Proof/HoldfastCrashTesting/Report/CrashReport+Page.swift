@@ -9,27 +9,21 @@ extension CrashReport {
         let facts: [(String, String)] =
             tally.map { ($0.outcome.rawValue, "\($0.runs)") } + [("seed", "\(seed)"), ("time", "\(Int(seconds)) s")]
         let wanted: [String] = effects.sorted(by: <).map {
-            "<code>\(escape($0.key.brief))</code> \(abs($0.value).times)"
+            "<code>\(HTML.escape($0.key.brief))</code> \(abs($0.value).times)"
         }
         let faults: [Fault] = Fault.allCases.filter { fault in runs.contains { $0.fault == fault } }
-        return """
-            <!doctype html>
-            <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
-            <title>\(escape(file)): \(word)</title>
-            <style>\(HTMLStyle.sheet)\(Self.style)</style></head><body><main>
-            <header><p class="kicker">Holdfast \(isRace ? "race" : "crash") test</p>
-            <h1>\(escape(file)) <span class="badge \(verdict.rawValue)">\(word)</span></h1>
-            <p class="summary \(verdict.rawValue)">\(escape(summary))</p>
-            <dl class="facts">\(facts.map { "<div><dt>\($0.0)</dt><dd>\($0.1)</dd></div>" }.joined())</dl></header>
-            \(section("Tasks", list((tasks ?? [:]).sorted(by: <).map { "<b>\($0.key)</b>: \(escape($0.value))" })))
-            \(section("Runs", (isRace ? raceTable : table + otherTable) + legend))
-            \(section("Limits of this test", list(notes.map(escape))))
-            \(section("Findings", failures.enumerated().map { article($1, isOpen: $0 < 3) }.joined(separator: "\n")))
-            \(section("Wanted effects", list(isRace ? [] : wanted)))
-            \(section("Faults", list(faults.map { "<b>\($0.rawValue)</b>: \($0.meaning)" })))
-            </main></body></html>
-
-            """
+        let named = (tasks ?? [:]).sorted(by: <).map { "<b>\($0.key)</b>: \(HTML.escape($0.value))" }
+        return HTML.page(
+            file, by: "Holdfast \(isRace ? "race" : "crash") test", outcome: (word, verdict), style: Self.style,
+            introduction: [HTML.summary(summary, verdict), HTML.tiles(facts)],
+            sections: [
+                ("Tasks", HTML.list(named)),
+                ("Runs", (isRace ? raceTable : table + otherTable) + legend),
+                ("Limits of this test", HTML.list(notes.map(HTML.escape))),
+                ("Findings", failures.enumerated().map { article($1, isOpen: $0 < 3) }.joined(separator: "\n")),
+                ("Wanted effects", HTML.list(isRace ? [] : wanted)),
+                ("Faults", HTML.list(faults.map { "<b>\($0.rawValue)</b>: \($0.meaning)" })),
+            ])
     }
 
     private var table: String {
@@ -39,7 +33,7 @@ extension CrashReport {
             let cells: [String] = zip(columns, runs).map { fault, run in
                 run.map { "<td data-head=\"\(fault.rawValue)\">\(badge($0))</td>" } ?? "<td></td>"
             }
-            return "<tr><td><b>\(boundary.name)</b> <span class=\"figures\">\(escape(boundary.title))</span></td>"
+            return "<tr><td><b>\(boundary.name)</b> <span class=\"figures\">\(HTML.escape(boundary.title))</span></td>"
                 + "\(cells.joined())</tr>"
         }
         let heads: String = columns.map { "<th>\($0.rawValue)</th>" }.joined()
@@ -83,29 +77,19 @@ extension CrashReport {
             let mark: String = event.kind == .effect || event.kind == .fault ? "<b>\(event.kind.rawValue)</b> " : ""
             return "<li class=\"\(event.kind.rawValue)\"\(colour)><time>\(event.time)</time>"
                 + "<span class=\"who\">\(event.who ?? "")</span>"
-                + "<span class=\"what\">\(mark)\(escape(event.text))</span></li>"
+                + "<span class=\"what\">\(mark)\(HTML.escape(event.text))</span></li>"
         }
         let output: String = run.output ?? ""
         return """
-            <article id="\(run.name)" class="\(run.outcome.verdict.rawValue)"><h3>\(escape(run.finding ?? ""))</h3>
+            <article id="\(run.name)" class="\(run.outcome.verdict.rawValue)"><h3>\(HTML.escape(run.finding ?? ""))</h3>
             <p><b>\(run.name)</b>\(run.fault.map { ": \($0.meaning)" } ?? " \(chips(run))")</p>
-            \(run.cause.map { "<p class=\"cause\">\(escape($0))</p>" } ?? "")
+            \(run.cause.map { "<p class=\"cause\">\(HTML.escape($0))</p>" } ?? "")
             <details\(isOpen ? " open" : "")><summary>Timeline, and how to repeat it</summary>
             <ol class="timeline">\(events.joined())</ol>
-            \(output.isEmpty ? "" : "<p>The last lines of the program:</p><pre>\(escape(output))</pre>")
-            <p>Repeat this run:</p><pre>\(escape(run.command))</pre></details></article>
+            \(output.isEmpty ? "" : "<p>The last lines of the program:</p>\(HTML.preformatted(output))")
+            <p>Repeat this run:</p>\(HTML.preformatted(run.command))</details></article>
             """
     }
-
-    private func section(_ title: String, _ body: String) -> String {
-        body.isEmpty ? "" : "<section><h2>\(title)</h2>\(body)</section>"
-    }
-
-    private func list(_ items: [String]) -> String {
-        items.isEmpty ? "" : "<ul>\(items.map { "<li>\($0)</li>" }.joined())</ul>"
-    }
-
-    private func escape(_ text: String) -> String { JUnitReport.escape(text) }
 
     private static let style: String = """
         h1,li,.runs td{overflow-wrap:anywhere}.runs th{white-space:nowrap}a.badge{text-decoration:none}

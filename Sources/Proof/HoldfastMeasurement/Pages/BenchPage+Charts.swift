@@ -17,9 +17,9 @@ extension BenchPage {
                 points: sweep.map { (place($0.clients ?? first), $0.perSecond) })
         }
         let chart: LineChart = LineChart(
-            label: "Throughput against clients", scale: .linear, curves: curves,
-            axis: counts.map { (place($0), "\($0)") }, showsPoints: true)
-        return (curves.count > 1 ? Page.note("The \(subject.unit) per second, over the number of clients.") : "")
+            label: "Throughput against clients", scale: .amounts, curves: curves,
+            axis: counts.map { (place($0), "\($0)") }, drawing: .linesAndPoints)
+        return (curves.count > 1 ? HTML.note("The \(subject.unit) per second, over the number of clients.") : "")
             + chart.html
     }
 
@@ -29,31 +29,24 @@ extension BenchPage {
     /// One chart for all loads, or one for each load if there are several contestants.
     var percentiles: String {
         let all: [Load] = loads.map(\.results)
-        if all[0].contestant == nil { return Page.note(subject.latency) + percentiles(of: all) }
-        return Page.note(subject.latency)
-            + grouped(by: \.name).map { "<h3>\(Page.escape($0[0].name))</h3>" + percentiles(of: $0) }.joined()
+        if all[0].contestant == nil { return HTML.note(subject.latency) + percentiles(of: all) }
+        return HTML.note(subject.latency)
+            + grouped(by: \.name).map { "<h3>\(HTML.escape($0[0].name))</h3>" + percentiles(of: $0) }.joined()
     }
 
-    /// The horizontal axis counts nines: 1 for p90, 2 for p99. A curve ends where no value is left above it.
     private func percentiles(of loads: [Load]) -> String {
-        func nines(_ load: Load) -> Double { min(4, log10(Double(max(1, load.latencies.count)))) }
-        let most: Double = max(1, loads.map(nines).max() ?? 1)
-        let curves: [LineChart.Curve] = loads.enumerated().map { index, load in
-            let points: [(place: Double, value: Double)] = stride(from: 0, through: nines(load), by: most / 120)
-                .compactMap { nines in
-                    load.latencies.percentile(100 * (1 - pow(10, -nines))).map { (nines / most, $0.inMicroseconds) }
-                }
-            return LineChart.Curve(name: load.markedContestant, style: Self.style(index), points: points)
+        let times: [LineChart.Distribution] = loads.enumerated().map { index, load in
+            (
+                load.markedContestant, Self.style(index), load.latencies.count,
+                { load.latencies.percentile($0)?.inMicroseconds }
+            )
         }
-        let marks: [(nines: Double, text: String)] = [(log10(2), "p50"), (1, "p90"), (2, "p99"), (3, "p99.9")]
-        let axis: [(place: Double, text: String)] = (marks + [(4, "p99.99")]).filter { $0.nines <= most }
-            .map { ($0.nines / most, $0.text) }
         let rows: [[String]] = loads.map { load in
-            [Page.escape(load.markedContestant), BenchText.amount(load.perSecond)]
+            [HTML.escape(load.markedContestant), BenchText.amount(load.perSecond)]
                 + [50, 99, 99.9, 100].map { Page.time($0, of: load.latencies) }
         }
-        return LineChart(label: "Latency by percentile", scale: .times, curves: curves, axis: axis).html
-            + HTMLTable.text(["", "\(subject.unit)/s", "p50", "p99", "p99.9", "max"], rows)
+        return LineChart(label: "Latency by percentile", scale: .times, percentilesOf: times).html
+            + HTML.table(["", "\(subject.unit)/s", "p50", "p99", "p99.9", "max"], rows)
     }
 
     var fairness: String { loads.map(\.results).filter { $0.shares.count > 1 }.map { fairness(of: $0) }.joined() }
@@ -66,14 +59,14 @@ extension BenchPage {
         let bars: [String] = (0..<count).map { shares[$0 * (shares.count - 1) / (count - 1)] }.map {
             "<div style=\"height:\(Plot.number(Double($0) / largest * 100))%\" title=\"\($0) turns\"></div>"
         }
-        return "<h3>\(Page.escape(load.title))</h3>"
-            + Page.tiles([
+        return "<h3>\(HTML.escape(load.title))</h3>"
+            + HTML.tiles([
                 ("between two holders, median", Page.time(50, of: load.handOver)),
                 ("smallest share, of the largest", load.fairness ?? ""),
                 ("longest wait", Page.time(100, of: load.latencies)),
             ])
             + "<div class=\"bars\" role=\"img\" aria-label=\"Turns of each client\">\(bars.joined())</div>"
-            + Page.note("Each bar is a client. They held the lock \(shares[shares.count - 1]) to \(shares[0]) times.")
+            + HTML.note("Each bar is a client. They held the lock \(shares[shares.count - 1]) to \(shares[0]) times.")
     }
 
     var overTime: String { grouped(by: \.name).map { overTime(of: $0) }.joined() }
@@ -102,9 +95,14 @@ extension BenchPage {
         let rates: [LineChart.Curve] = curves("\(subject.unit) per second") { $0.perSecond }
         var latencies: [LineChart.Curve] = curves("longest latency") { $0.longestMicroseconds }
         if loads.count == 1 { latencies += curves("mean latency", shift: 1) { $0.meanMicroseconds } }
-        return "<h3>\(Page.escape(loads[0].name))</h3>" + Page.note("The \(subject.unit) per second in each interval.")
-            + LineChart(label: "Throughput over time", scale: .linear, curves: rates, axis: axis, band: band).html
-            + "<br>" + Page.note("The latency of the \(subject.unit) that ended in each interval.")
-            + LineChart(label: "Latency over time", scale: .times, curves: latencies, axis: axis, band: band).html
+        func chart(_ label: String, _ scale: LineChart.Scale, _ curves: [LineChart.Curve]) -> String {
+            var chart = LineChart(label: label, scale: scale, curves: curves, axis: axis)
+            chart.band = band
+            return chart.html
+        }
+        return "<h3>\(HTML.escape(loads[0].name))</h3>" + HTML.note("The \(subject.unit) per second in each interval.")
+            + chart("Throughput over time", .amounts, rates)
+            + "<br>" + HTML.note("The latency of the \(subject.unit) that ended in each interval.")
+            + chart("Latency over time", .times, latencies)
     }
 }

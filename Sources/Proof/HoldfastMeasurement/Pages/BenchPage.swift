@@ -106,7 +106,7 @@ package struct BenchPage: Sendable {
     var tiles: String {
         guard let alike = grouped(by: \.name).first, let first = alike.first else { return "" }
         if first.contestant != nil {
-            return Page.tiles(
+            return HTML.tiles(
                 alike.map { load in
                     let name: [String?] = [load.markedContestant, load.name, load.servers?.counted("server")]
                     return (
@@ -115,7 +115,7 @@ package struct BenchPage: Sendable {
                     )
                 })
         }
-        return Page.tiles([
+        return HTML.tiles([
             ("\(subject.unit) per second, \(first.name)", BenchText.amount(first.perSecond)),
             ("median latency, \(first.name)", Page.time(50, of: first.latencies)),
             ("p99, \(first.name)", Page.time(99, of: first.latencies)),
@@ -127,22 +127,20 @@ package struct BenchPage: Sendable {
         if comparisons.isEmpty { return "" }
         let rows: [[String]] = comparisons.map { comparison in
             let load: String = loads.first { $0.description == comparison.load }?.results.title ?? ""
-            let style: String =
-                comparison.verdict == .worse ? "invalid" : comparison.verdict == .unknown ? "unknown" : "valid"
-            return [Page.escape("\(load): \(comparison.name)")] + comparison.figures
-                + ["<span class=\"badge \(style)\">\(comparison.verdict.rawValue)</span>"]
+            return [HTML.escape("\(load): \(comparison.name)")] + comparison.figures
+                + [HTML.badge(comparison.verdict.rawValue, BenchCheck(comparison).verdict)]
         }
         let reasons: [String] = Set(comparisons.compactMap(\.reason)).sorted().map {
-            Page.note("It cannot tell: \($0).")
+            HTML.note("It cannot tell: \($0).")
         }
-        return HTMLTable.text(RatioComparison.heads, rows) + reasons.joined()
-            + Page.note("The test is \(RatioComparison.method).")
+        return HTML.table(RatioComparison.heads, rows) + reasons.joined()
+            + HTML.note("The test is \(RatioComparison.method).")
     }
 
     private var details: String {
         loads.map { description, load in
-            "<details\(loads.count == 1 ? " open" : "")><summary>\(Page.escape(load.title))</summary>"
-                + Page.note(description) + Page.pairs(load.details) + "</details>"
+            "<details\(loads.count == 1 ? " open" : "")><summary>\(HTML.escape(load.title))</summary>"
+                + HTML.note(description) + Page.pairs(load.details) + "</details>"
         }.joined()
     }
 }

@@ -4,9 +4,10 @@ import HoldfastHistory
 extension RaceReport {
     /// The report as one page that needs no other file.
     public var html: String {
-        RacePage.document(
-            title: "Races of two callers", headline: headline, verdict, introduction: paragraphs(remarks),
-            body: findings.reversed().map(section).joined(separator: "\n"))
+        HTML.page(
+            "Races of two callers", by: "Holdfast", style: RacePage.style,
+            introduction: [HTML.summary(headline, verdict), HTML.paragraphs(remarks)],
+            sections: findings.reversed().map(section))
     }
 
     /// The report in the XML that CI servers read.
@@ -18,18 +19,13 @@ extension RaceReport {
         return JUnitSuite.document([JUnitSuite("races", [search], seconds: seconds)])
     }
 
-    private func section(_ finding: RaceFinding) -> String {
+    private func section(_ finding: RaceFinding) -> (title: String, body: String) {
         let states: [(String, String)] =
             finding.found.map { [("found", $0)] + finding.expected.map { ("expected", $0) } } ?? []
-        return """
-            <section><h2>\(finding.isAccepted ? "Accepted interleaving" : "Interleaving") \(finding.interleaving)</h2>
-            \(RacePage.story(finding.story))
-            <dl class="facts">\(states.map { "<div><dt>\($0)</dt><dd>\(escape($1))</dd></div>" }.joined())</dl>
-            \(finding.isAccepted ? "" : paragraphs(finding.advice(spelling, faults: faults)))</section>
-            """
+        return (
+            "\(finding.isAccepted ? "Accepted interleaving" : "Interleaving") \(finding.interleaving)",
+            RacePage.story(finding.story) + HTML.tiles(states)
+                + (finding.isAccepted ? "" : HTML.paragraphs(finding.advice(spelling, faults: faults)))
+        )
     }
-
-    private func paragraphs(_ texts: [String]) -> String { texts.map { "<p>\(escape($0))</p>" }.joined() }
-
-    private func escape(_ text: String) -> String { JUnitReport.escape(text) }
 }

@@ -14,21 +14,18 @@ extension SuiteReport {
     /// The report as one page that needs no other file.
     var html: String {
         let articles = (groups.filter(\.isNew) + groups.filter { !$0.isNew }).enumerated().map { place, group in
-            let facts = group.facts.map { "<dt>\($0)</dt><dd class=\"\($0)\">\(JUnitReport.escape($1))</dd>" }
+            let facts = group.facts.map { "<dt>\($0)</dt><dd class=\"\($0)\">\(HTML.escape($1))</dd>" }
             return """
                 <article class="\(group.isNew ? "new" : "known")">
-                <h2>\(group.isNew ? "\(place + 1)." : "Known:") \(JUnitReport.escape(group.finding.cause.title))</h2>
+                <h2>\(group.isNew ? "\(place + 1)." : "Known:") \(HTML.escape(group.finding.cause.title))</h2>
                 <dl>\(facts.joined())</dl><details\(place == 0 ? " open" : "")><summary>The story</summary>
                 \(RacePage.story(group.finding.story))</details></article>
                 """
         }
-        let sections = remarks.map { heading, lines in
-            "<h2>\(heading)</h2><ul>\(lines.map { "<li>\(JUnitReport.escape($0))</li>" }.joined())</ul>"
-        }
-        return RacePage.document(
-            title: isJob ? "Repetitions of a job" : "Races of the test suite", headline: headline, conclusion.verdict,
-            style: Self.style,
-            body: (articles + sections).joined(separator: "\n"))
+        return HTML.page(
+            isJob ? "Repetitions of a job" : "Races of the test suite", by: "Holdfast",
+            style: RacePage.style + Self.style, introduction: [HTML.summary(headline, conclusion.verdict)],
+            sections: [("", articles.joined(separator: "\n"))] + remarks.map { ($0, HTML.list($1.map(HTML.escape))) })
     }
 
     /// The report in the XML that CI servers read. Only a new finding is a failure.
