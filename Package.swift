@@ -314,7 +314,7 @@ add(
             [
                 "HoldfastAgents", "HoldfastCluster", "HoldfastHistory", "HoldfastJobs", "HoldfastLocks",
                 "HoldfastProcess", "HoldfastPrograms", "HoldfastRedis", "HoldfastResources", "HoldfastRuntime",
-                "HoldfastTerminal", "HoldfastYAML", log, nioCore, nioPosix, algorithms, histogram,
+                "HoldfastTerminal", "HoldfastYAML", log, nioCore, nioPosix, algorithms,
             ],
             resources: [
                 .embedInCode("Aiming/Python/holdfast_probe.py"), .embedInCode("Aiming/Python/sitecustomize.py"),
