@@ -41,32 +41,22 @@ package struct AdapterClient: Sendable {
         var broken = 0
         while !Task.isCancelled {
             do {
-                var process = try await AdapterProcess.start(
+                let process = try await AdapterProcess.start(
                     adapter, log: "\(directory)/logs/\(name).log", runtime: runtime)
-                do {
+                try await withCleanUp(process.stop) {
                     let opened = try await process.open(nodes: nodes, store: settings.store)
                     let history: HistoryWriter =
                         try writer
                         ?? HistoryWriter(
                             path: "\(directory)/history/\(name).jsonl", client: name, number: number, runtime: runtime)
                     writer = history
-                    var work = AdapterWork(name, LockLibrary(opened), settings, process, orders, history, runtime)
+                    let work = AdapterWork(name, LockLibrary(opened), settings, process, orders, history, runtime)
                     while !Task.isCancelled {
-                        let isDone: Bool
                         // What has begun is ended: an adapter that is asked two things at once cannot be understood.
-                        (work, isDone) = try await runtime.shielded { [work] in
-                            var next = work
-                            let isDone = try await next.increment()
-                            return (next, isDone)
-                        }
-                        if isDone { broken = 0 }
+                        if try await runtime.shielded({ try await work.increment() }) { broken = 0 }
                         try? await runtime.sleep(for: .milliseconds(settings.pause))
                     }
-                } catch {
-                    await process.stop()
-                    throw error
                 }
-                await process.stop()
             } catch {
                 if Task.isCancelled { return }
                 broken += 1

@@ -61,26 +61,17 @@ actor AdapterDriver: WorkloadDriver {
 
     /// What was asked is answered, also when the caller is cancelled: the answer must not be taken for the next one's.
     private func ask(_ request: AdapterRequest) async throws -> AdapterReply.Answer {
-        guard let idle = process else { throw ChaosError("the run's own adapter is asked two things at once") }
-        process = nil
-        let (used, answer) = try await runtime.shielded {
-            var asked = idle
-            let answer: Result<AdapterReply.Answer, any Error>
-            do { answer = .success(try await asked.ask(request)) } catch { answer = .failure(error) }
-            return (asked, answer)
-        }
-        process = used
-        return try answer.get()
+        guard let idle = process.take() else { throw ChaosError("the run's own adapter is asked two things at once") }
+        defer { process = idle }
+        return try await runtime.shielded { try await idle.ask(request) }
     }
 
     /// Leaves no register behind.
     func close() async {
-        guard let asked = process else { return }
-        process = nil
+        guard let asked = process.take() else { return }
         let counters = counters
         // Also when the run was interrupted.
-        try? await runtime.shielded { [asked] in
-            var asked = asked
+        try? await runtime.shielded {
             for counter in counters {
                 var request = AdapterRequest(.forget)
                 request.register = counter

@@ -3,7 +3,7 @@ import HoldfastProcess
 package import HoldfastRuntime
 
 /// A running adapter, asked one question at a time.
-package struct AdapterProcess {
+package actor AdapterProcess {
     /// No answer, or none that can be understood: the stream cannot be used any more.
     struct Broken: Error, CustomStringConvertible {
         let description: String
@@ -16,7 +16,7 @@ package struct AdapterProcess {
     package static let startDeadline: Duration = .seconds(30)
     static let startLimits: [Duration] = [startDeadline, startDeadline, startDeadline * 2]
 
-    let process: ChildProcess
+    nonisolated let process: ChildProcess
     /// Ends also what a shell started in the adapter's group, and what is stopped: even when this process is killed.
     private let guardian: GroupGuard
     private let runtime: any Runtime
@@ -47,7 +47,7 @@ package struct AdapterProcess {
         _ line: String, nodes: [String], store: String, log: String, within limits: [Duration] = startLimits,
         runtime: any Runtime
     ) async throws -> (process: AdapterProcess, answer: AdapterReply.Answer) {
-        var process = try await start(line, log: log, runtime: runtime)
+        let process = try await start(line, log: log, runtime: runtime)
         do {
             let answer = try await process.open(nodes: nodes, store: store, within: limits[0])
             return (process, answer)
@@ -69,7 +69,7 @@ package struct AdapterProcess {
 
     /// - Parameter grace: How much longer than it is told the adapter may take, because the caller holds it up.
     /// - Throws: ``AdapterReply/Failure`` for an error that it answered, ``Broken`` when it is of no more use.
-    package mutating func ask(_ request: AdapterRequest, within limit: Duration? = nil, grace: Duration = .zero)
+    package func ask(_ request: AdapterRequest, within limit: Duration? = nil, grace: Duration = .zero)
         async throws
         -> AdapterReply.Answer
     {
@@ -104,7 +104,7 @@ package struct AdapterProcess {
             ?? "an answer is one line of JSON with whole numbers; write anything else to standard error"
     }
 
-    private mutating func exchange(_ request: AdapterRequest, within limit: Duration) async throws -> String {
+    private func exchange(_ request: AdapterRequest, within limit: Duration) async throws -> String {
         let (process, runtime) = (process, runtime)
         let deadline: Instant = runtime.now.advanced(by: limit)
         // Its end is the end of what is waited for.
@@ -114,6 +114,8 @@ package struct AdapterProcess {
         }()
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        var answers = answers
+        defer { self.answers = answers }
         let line: String?
         do {
             try await process.input?.write(Array(try encoder.encode(request)) + [UInt8(ascii: "\n")])
@@ -134,7 +136,8 @@ package struct AdapterProcess {
     }
 
     /// Tells the adapter where the servers are.
-    package mutating func open(nodes: [String], store: String, within limit: Duration = startDeadline) async throws
+    package func open(nodes: [String], store: String, within limit: Duration = AdapterProcess.startDeadline)
+        async throws
         -> AdapterReply.Answer
     {
         var request = AdapterRequest(.open)

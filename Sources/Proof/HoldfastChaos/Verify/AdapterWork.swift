@@ -4,7 +4,7 @@ import HoldfastRuntime
 
 /// Reads a counter, adds one and writes it back under another library's lock, as ``RegisterWork`` does under ours.
 struct AdapterWork {
-    private(set) var process: AdapterProcess
+    private let process: AdapterProcess
     private let name: String
     private let library: LockLibrary
     private let settings: WorkerSettings
@@ -36,7 +36,7 @@ struct AdapterWork {
     /// Takes the lock of a counter, adds one, and gives the lock back.
     /// - Returns: False when the lock was not granted or something else was refused.
     /// - Throws: ``AdapterProcess/Broken``.
-    mutating func increment() async throws -> Bool {
+    func increment() async throws -> Bool {
         let counter = RegisterWork.counter(Int(runtime.randomBits() % UInt64(settings.keys)) + 1)
         let tenure: Tenure
         do { tenure = try await acquire(settings.lockPrefix + counter) } catch is AdapterReply.Failure {
@@ -53,7 +53,7 @@ struct AdapterWork {
 
     // MARK: - Locks
 
-    private mutating func acquire(_ lock: String) async throws -> Tenure {
+    private func acquire(_ lock: String) async throws -> Tenure {
         let operation = history.begin(HistoryFunction.acquire, [.text(lock), .null])
         let began = runtime.now
         do {
@@ -73,7 +73,7 @@ struct AdapterWork {
         }
     }
 
-    private mutating func release(_ tenure: Tenure) async throws {
+    private func release(_ tenure: Tenure) async throws {
         let value: HistoryValue = [.text(tenure.lock), .number(tenure.number)]
         let operation = history.begin(HistoryFunction.release, value)
         do {
@@ -92,7 +92,7 @@ struct AdapterWork {
 
     // MARK: - One increment
 
-    private mutating func increment(_ register: String, under tenure: Tenure) async throws {
+    private func increment(_ register: String, under tenure: Tenure) async throws {
         let increment = history.begin(HistoryFunction.increment, [.text(register), .null], token: tenure.token)
         let found: Int64?
         do { found = try await read(register, tenure.token) } catch {
@@ -110,7 +110,7 @@ struct AdapterWork {
         reach(Points.written)
     }
 
-    private mutating func read(_ register: String, _ token: Int64?) async throws -> Int64? {
+    private func read(_ register: String, _ token: Int64?) async throws -> Int64? {
         let f = token == nil ? HistoryFunction.read : HistoryFunction.raise
         let operation = history.begin(f, [.text(register), .null], token: token)
         do {
@@ -125,7 +125,7 @@ struct AdapterWork {
         }
     }
 
-    private mutating func write(_ value: Int64, _ register: String, _ token: Int64?) async throws {
+    private func write(_ value: Int64, _ register: String, _ token: Int64?) async throws {
         let operation = history.begin(HistoryFunction.write, [.text(register), .number(value)], token: token)
         do {
             var request = AdapterRequest(.write)

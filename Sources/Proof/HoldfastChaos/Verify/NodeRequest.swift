@@ -20,7 +20,7 @@ package struct NodeRequest: Sendable, Hashable, CustomStringConvertible {
 
     /// Starts the adapter once, only to ask it. An earlier adapter may fail at that question in any way.
     private static func answer(of adapter: String, _ runtime: any Runtime) async throws -> AdapterReply.Answer? {
-        var process: AdapterProcess = try await AdapterProcess.start(adapter, log: "/dev/null", runtime: runtime)
+        let process = try await AdapterProcess.start(adapter, log: "/dev/null", runtime: runtime)
         let answer: AdapterReply.Answer? = try? await process.ask(
             AdapterRequest(.describe), within: AdapterProcess.startDeadline)
         await process.stop()

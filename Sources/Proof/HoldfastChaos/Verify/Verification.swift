@@ -154,13 +154,12 @@ package struct Verification: Sendable {
     private func library(on servers: inout SearchServers) async throws -> LockLibrary {
         var opened: AdapterProcess?
         do {
-            let (started, answer) = try await AdapterProcess.opened(
+            let (process, answer) = try await AdapterProcess.opened(
                 servers.adapter, nodes: servers.nodes.map(\.url), store: servers.store, log: servers.log,
                 runtime: runtime)
-            opened = started
-            var process = started
+            opened = process
             try LockLibrary(answer).checkLeases()
-            try await Self.tryLock(with: &process)
+            try await Self.tryLock(with: process)
             servers.hasStrays = process.process.hasStrays
             await process.stop()
             return LockLibrary(answer)
@@ -171,7 +170,7 @@ package struct Verification: Sendable {
     }
 
     /// Takes and releases a lock once. An adapter that cannot do this would otherwise look like a lock that hangs.
-    private static func tryLock(with process: inout AdapterProcess) async throws {
+    private static func tryLock(with process: AdapterProcess) async throws {
         let lock: String = lockPrefix + RegisterWork.counter(1)
         var request: AdapterRequest = AdapterRequest(acquire: lock, as: .exclusive, for: lockTTL)
         do {

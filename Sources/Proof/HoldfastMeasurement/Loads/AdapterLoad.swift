@@ -89,21 +89,20 @@ package struct AdapterLoad: Sendable {
     private func withClients<Value>(_ count: Int, _ body: ([Client]) async throws -> Value) async throws -> Value {
         let log: String = FileManager.default.temporaryDirectory.path + "/holdfast-" + runtime.randomHex(bytes: 8)
         defer { try? FileManager.default.removeItem(atPath: log) }
-        var clients: [Client] = []
-        let result: Result<Value, any Error>
-        do {
-            for _ in 0..<count {
-                clients.append(Client(try await AdapterProcess.start(command, log: log, runtime: runtime)))
+        var processes: [AdapterProcess] = []
+        return try await withCleanUp({ _ = await processes.concurrentMap { await $0.stop() } }) {
+            do {
+                for _ in 0..<count { processes.append(try await .start(command, log: log, runtime: runtime)) }
+                var clients: [Client] = []
+                for process in processes {
+                    clients.append(Client(process: process, claims: try await process.open(nodes: nodes, store: store)))
+                }
+                return try await body(clients)
+            } catch {
+                try Task.checkCancellation()
+                throw ChaosError("\(error)").quoting(log: log)
             }
-            for index in clients.indices { try await clients[index].open(nodes: nodes, store: store) }
-            result = .success(try await body(clients))
-        } catch {
-            result = .failure(Task.isCancelled ? CancellationError() : ChaosError("\(error)").quoting(log: log))
         }
-        await withDiscardingTaskGroup { group in
-            for client in clients { group.addTask { await client.stop() } }
-        }
-        return try result.get()
     }
 
     private func acquisition(of client: Int, _ load: LockLoad) -> AdapterRequest {
@@ -163,39 +162,13 @@ package struct AdapterLoad: Sendable {
 
     /// An adapter that one task at a time uses.
     private struct Client: Sendable {
-        private actor Channel {
-            private var process: AdapterProcess
-
-            init(_ process: AdapterProcess) { self.process = process }
-
-            func open(nodes: [String], store: String) async throws -> AdapterReply.Answer {
-                var asked: AdapterProcess = process
-                defer { process = asked }
-                return try await asked.open(nodes: nodes, store: store)
-            }
-
-            func ask(_ request: AdapterRequest) async throws -> AdapterReply.Answer {
-                var asked: AdapterProcess = process
-                defer { process = asked }
-                // A paused majority may make a library wait much longer than `verify` allows.
-                return try await asked.ask(request, within: .seconds(60))
-            }
-
-            func stop() async { await process.stop() }
-        }
-
-        private let channel: Channel
+        let process: AdapterProcess
         /// The answer to `open`.
-        private(set) var claims: AdapterReply.Answer = AdapterReply.Answer()
+        let claims: AdapterReply.Answer
 
-        init(_ process: sending AdapterProcess) { channel = Channel(process) }
-
-        mutating func open(nodes: [String], store: String) async throws {
-            claims = try await channel.open(nodes: nodes, store: store)
+        func ask(_ request: AdapterRequest) async throws -> AdapterReply.Answer {
+            // A paused majority may make a library wait much longer than `verify` allows.
+            try await process.ask(request, within: .seconds(60))
         }
-
-        func ask(_ request: AdapterRequest) async throws -> AdapterReply.Answer { try await channel.ask(request) }
-
-        func stop() async { await channel.stop() }
     }
 }

@@ -17,7 +17,7 @@ func withPythonAdapter<Value: Sendable>(
         let servers = try SearchServers(
             adapter: line, nodes: cluster.nodeURLs, store: cluster.storeURLs[0],
             log: cluster.directory + "/adapter.log")
-        var process = try await AdapterProcess.start(line, log: servers.log, runtime: LiveRuntime())
+        let process = try await AdapterProcess.start(line, log: servers.log, runtime: LiveRuntime())
         let library = LockLibrary(try await process.open(nodes: cluster.nodeURLs, store: servers.store))
         await process.stop()
         return try await body(servers, library)

@@ -76,7 +76,7 @@ final class Contender: Sendable {
     func ask(_ request: AdapterRequest, grace: Duration = .zero) async -> Response {
         let asked: Instant = runtime.now
         var result: Result<AdapterReply.Answer, AdapterReply.Failure> = .failure(.init(.failed, "it has ended"))
-        if var adapter = state.withLock({ $0.adapter }) {
+        if let adapter = state.withLock({ $0.adapter }) {
             do {
                 result = .success(try await adapter.ask(request, grace: grace))
             } catch let failure as AdapterReply.Failure {
@@ -86,7 +86,6 @@ final class Contender: Sendable {
                 await stop()
                 result = .failure(AdapterReply.Failure(.failed, ChaosError("\(error)").quoting(log: log).description))
             }
-            state.withLock { [adapter] in if $0.adapter != nil { $0.adapter = adapter } }
         }
         return Response(result: result, asked: asked, answered: runtime.now)
     }
