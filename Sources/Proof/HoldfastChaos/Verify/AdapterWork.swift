@@ -93,55 +93,16 @@ struct AdapterWork {
     // MARK: - One increment
 
     private func increment(_ register: String, under tenure: Tenure) async throws {
-        let increment = history.begin(HistoryFunction.increment, [.text(register), .null], token: tenure.token)
-        let found: Int64?
-        do { found = try await read(register, tenure.token) } catch {
-            // Nothing was written.
-            history.end(increment, .fail, error: "\(error)")
-            throw error
+        func ask(_ operation: AdapterRequest.Operation, _ value: Int64? = nil) async throws -> Int64? {
+            var request = AdapterRequest(operation)
+            (request.register, request.value, request.token) = (register, value, tenure.token)
+            return try await process.ask(request).value
         }
-        reach(Points.raised)
-        let next = (found ?? 0) + 1
-        do { try await write(next, register, tenure.token) } catch {
-            history.end(increment, Self.isRefusal(error) ? .fail : .info, error: "\(error)")
-            throw error
-        }
-        history.end(increment, .ok, [.text(register), .number(next)])
-        reach(Points.written)
-    }
-
-    private func read(_ register: String, _ token: Int64?) async throws -> Int64? {
-        let f = token == nil ? HistoryFunction.read : HistoryFunction.raise
-        let operation = history.begin(f, [.text(register), .null], token: token)
-        do {
-            var request = AdapterRequest(.read)
-            (request.register, request.token) = (register, token)
-            let value = try await process.ask(request).value
-            history.end(operation, .ok, [.text(register), .optional(value)])
-            return value
-        } catch {
-            history.end(operation, Self.isRefusal(error) ? .fail : .info, error: "\(error)")
-            throw error
-        }
-    }
-
-    private func write(_ value: Int64, _ register: String, _ token: Int64?) async throws {
-        let operation = history.begin(HistoryFunction.write, [.text(register), .number(value)], token: token)
-        do {
-            var request = AdapterRequest(.write)
-            (request.register, request.value, request.token) = (register, value, token)
-            _ = try await process.ask(request)
-            history.end(operation, .ok)
-        } catch {
-            history.end(operation, Self.isRefusal(error) ? .fail : .info, error: "\(error)")
-            throw error
-        }
-    }
-
-    /// Whether it certainly did not happen.
-    private static func isRefusal(_ error: any Error) -> Bool {
-        guard let failure = error as? AdapterReply.Failure else { return false }
-        return failure.kind == .stale || failure.kind == .invalid
+        let counter = RecordedCounter(
+            name: register, token: tenure.token, history: history, load: { try await ask(.read) },
+            store: { _ = try await ask(.write, $0) },
+            refusal: { [.stale, .invalid].contains(($0 as? AdapterReply.Failure)?.kind) ? "\($0)" : nil })
+        try await counter.increment(reach: reach)
     }
 
     /// Obeys an order for this point. The library's process stands still first, so that no thread of it renews a lease

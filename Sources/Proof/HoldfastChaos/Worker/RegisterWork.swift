@@ -89,15 +89,15 @@ struct RegisterWork: Sendable {
     /// Reads twice, with some time between: nobody may write meanwhile.
     private func read(_ name: String, _ locks: LockCluster) async throws {
         let lock = try lockName(name)
-        let counter = seat.settings.registerPrefix + name
         try await seek(lock, atMost: seat.lockTTL) { seek in
             try await locks.withSharedLock(lock, ttl: seat.lockTTL, wait: .upTo(seat.lockTTL)) { lease in
                 seek.end(.ok)
-                let (register, token) = (try register(counter), FencingToken(rawValue: lease.token.rawValue))
-                _ = try await raise(register, counter, token)
+                let token = FencingToken(rawValue: lease.token.rawValue)
+                let counter = try counter(seat.settings.registerPrefix + name, under: token)
+                _ = try await counter.read()
                 await seat.runtime.reach(Points.raised)
                 try await seat.runtime.sleep(for: seat.runtime.jitter(upTo: seat.lockTTL * 3 / 2))
-                _ = try await raise(register, counter, token)
+                _ = try await counter.read()
             }
         }
     }
@@ -135,69 +135,24 @@ struct RegisterWork: Sendable {
 
     // MARK: - One increment
 
-    private func register(_ name: String) throws -> any FencedResource {
-        if seat.settings.mutant == .fenceOff { return UnfencedRegister(name, on: seat.store) }
-        return try RedisResource(name, on: seat.store, retention: Self.retention)
-    }
-
     private func increment(_ name: String, under token: FencingToken) async throws {
-        let register = try register(name)
-        let increment = seat.history.begin(
-            HistoryFunction.increment, [.text(name), .null], token: token.rawValue)
-        let found: [UInt8]?
-        do { found = try await raise(register, name, token) } catch {
-            // Nothing was written.
-            seat.history.end(increment, .fail, error: "\(error)")
-            throw error
-        }
-        await seat.runtime.reach(Points.raised)
-        let next = (RegisterValue.number(found) ?? 0) + 1
-        do { try await write(next, register, name, token) } catch {
-            let isStale = if case ResourceError.stale = error { true } else { false }
-            seat.history.end(increment, isStale ? .fail : .info, error: "\(error)")
-            throw error
-        }
-        seat.history.end(increment, .ok, [.text(name), .number(next)])
-        await seat.runtime.reach(Points.written)
+        try await counter(name, under: token).increment(reach: seat.runtime.reach)
     }
 
-    private func raise(
-        _ register: any FencedResource, _ name: String, _ token: FencingToken
-    ) async throws -> [UInt8]? {
-        let operation = seat.history.begin(HistoryFunction.raise, [.text(name), .null], token: token.rawValue)
-        do {
-            let found = try await register.raise(to: token)
-            seat.history.end(operation, .ok, [.text(name), .optional(RegisterValue.number(found))])
-            return found
-        } catch {
-            end(operation, error)
-            throw error
-        }
-    }
-
-    private func write(
-        _ value: Int64, _ register: any FencedResource, _ name: String, _ token: FencingToken
-    ) async throws {
-        let operation = seat.history.begin(
-            HistoryFunction.write, [.text(name), .number(value)], token: token.rawValue)
-        do {
+    private func counter(_ name: String, under token: FencingToken) throws -> RecordedCounter {
+        let register: any FencedResource =
+            try seat.settings.mutant == .fenceOff
+            ? UnfencedRegister(name, on: seat.store) : RedisResource(name, on: seat.store, retention: Self.retention)
+        return RecordedCounter(name: name, token: token.rawValue, history: seat.history) {
+            RegisterValue.number(try await register.raise(to: token))
+        } store: { value in
             let key = try IdempotencyKey(seat.runtime.randomHex(bytes: 16))
             // A write that was decided is not abandoned; whether it comes too late is for the fence to say.
             try await seat.runtime.shielded {
                 _ = try await register.apply(RegisterValue.bytes(value), token: token, key: key)
             }
-            seat.history.end(operation, .ok)
-        } catch {
-            end(operation, error)
-            throw error
-        }
-    }
-
-    private func end(_ operation: HistoryWriter.Operation, _ error: any Error) {
-        if case ResourceError.stale(_, _, let fence) = error {
-            seat.history.end(operation, .fail, error: "stale: the fence is at \(fence)")
-        } else {
-            seat.history.end(operation, .info, error: "\(error)")
+        } refusal: { error in
+            if case ResourceError.stale(_, _, let fence) = error { "stale: the fence is at \(fence)" } else { nil }
         }
     }
 }
