@@ -3,6 +3,7 @@ import HoldfastLocks
 import HoldfastMeasurement
 import HoldfastRedis
 import HoldfastRuntime
+import Synchronization
 
 /// Acquire and release from blocking C that goes on at the majority: one thread, which asks for one lock at a time or,
 /// as many clients on one connection would, for several at once.
@@ -132,16 +133,17 @@ struct LockFloor {
     func run(for span: Duration) async throws -> FigureSet {
         let before = ProcessTime.used
         let (servers, take, release) = (servers, take, release)
-        let outcome = try await ClosedLoop(callers: 1, for: span).run(noting: Latencies()) { _, _, notebook in
+        let acquisitions = Mutex(Latencies())
+        let outcome = try await Throughput.closedLoop(callers: 1, for: span) { _, _ in
             let taken = try servers.cycle(take: take, release: release)
-            notebook.note { acquire in acquire.record(taken) }
+            acquisitions.withLock { $0.record(taken) }
         }
-        let cycles: Double = Double(outcome.turns * locks)
+        let cycles: Double = Double(outcome.operations * locks)
         var result: FigureSet = FigureSet([
             "cycles": cycles, "cycles_per_s": cycles / outcome.elapsed.seconds,
             "cpu_us_per_cycle": (ProcessTime.used - before).inMicroseconds / max(1, cycles),
         ])
-        result.add(outcome.record, as: "acquire_us")
+        result.add(acquisitions.withLock { $0 }, as: "acquire_us")
         return result
     }
 }

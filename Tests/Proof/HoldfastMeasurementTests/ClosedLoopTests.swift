@@ -20,25 +20,22 @@ import Testing
     }
 
     @Test func everyTurnIsCountedOnce() async throws {
-        let turns = Atomic<Int>(0)
-        let loop = ClosedLoop(callers: 3, for: .milliseconds(20))
-        let outcome = try await loop.run(noting: [0, 0, 0]) { caller, turn, notebook in
-            notebook.note { record in
-                #expect(turn == record[caller], "a caller's turns are numbered")
-                record[caller] += 1
+        let turns = Mutex([0, 0, 0])
+        let outcome = try await Throughput.closedLoop(callers: 3, for: .milliseconds(20)) { caller, turn in
+            turns.withLock { turns in
+                #expect(turn == turns[caller], "a caller's turns are numbered")
+                turns[caller] += 1
             }
-            turns.add(1, ordering: .relaxed)
         }
-        #expect(outcome.turns == turns.load(ordering: .relaxed))
-        #expect(outcome.turns == outcome.latencies.count)
-        #expect(outcome.record.reduce(0, +) == outcome.turns)
+        #expect(outcome.operations == turns.withLock { $0.reduce(0, +) })
+        #expect(outcome.operations == outcome.latencies.count)
         #expect(outcome.elapsed >= .milliseconds(20))
     }
 
     @Test func anErrorEndsAllCallers() async throws {
         struct Broken: Error {}
         await #expect(throws: Broken.self) {
-            _ = try await ClosedLoop(callers: 3, for: .seconds(3600)).run(noting: ()) { caller, _, _ in
+            _ = try await Throughput.closedLoop(callers: 3, for: .seconds(3600)) { caller, _ in
                 if caller == 1 { throw Broken() }
                 // The others wait for something that only a cancellation ends.
                 try await LiveRuntime().sleep(for: .seconds(3600))

@@ -40,17 +40,12 @@ package struct RunCalls: QueuedLoad {
             try await links.withOwnKeys { producer, consumer, keys in
                 var served = AgentRuns(consumer, keys: keys)
                 served.witness = EffectWitness(locks: locks, lifetime: .seconds(60))
-                var handlers = HandlerRegistry()
-                handlers.isGuest = true
-                served.serve(in: &handlers, workflows: RunLoad.workflow)
                 var load = RunCalls(
                     RunLoad.workflow.name, inputs: ["\(RunLoad.steps)"], on: AgentRuns(producer, keys: keys),
                     "runs of \(RunLoad.steps) empty steps, on a worker with \(slots.counted("slot")) in this process")
                 load.traits.roundTrips += RunLoad.steps * (links.nodes.isEmpty ? 1 : 2)
-                return try await Worker.measured(served.queue, consumer, handlers, keys: keys) {
-                    $0.concurrency = slots
-                }
-                .run(while: { [load] in try await body(load) })
+                return try await RunLoad.worker(for: served, slots: slots).run(while: { [load] in try await body(load) }
+                )
             }
         }
     }

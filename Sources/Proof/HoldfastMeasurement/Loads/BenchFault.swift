@@ -1,6 +1,6 @@
 package import HoldfastChaos
 package import HoldfastCluster
-package import HoldfastRuntime
+import HoldfastRuntime
 
 /// A fault of the servers in the middle of a benchmark. It begins after a third of the time.
 package struct BenchFault: Sendable {
@@ -56,22 +56,7 @@ package struct BenchFault: Sendable {
         whom = count.map { "\($0) of \(links.urls.count) lock nodes" } ?? "the store"
     }
 
-    /// Runs a load, and strikes meanwhile.
-    /// - Parameter load: It must call its argument with the time at which it starts.
-    package func during<Value>(
-        _ span: Duration, _ load: (@escaping @Sendable (Instant) -> Void) async throws -> Value
-    ) async throws -> (Value, Record?) {
-        let (starts, feed) = AsyncStream<Instant>.makeStream()
-        async let record: Record? = {
-            for await start in starts { return try await strike(from: start, for: span) }
-            return nil
-        }()
-        let value: Value = try await load { feed.yield($0) }
-        feed.finish()
-        return (value, try await record)
-    }
-
-    private func strike(from start: Instant, for span: Duration) async throws -> Record {
+    func strike(from start: Instant, for span: Duration) async throws -> Record {
         try await runtime.sleep(until: start.advanced(by: span / 3))
         switch target {
         case .servers(let victims, let cluster): return try await strike(victims, of: cluster, from: start, for: span)

@@ -11,12 +11,17 @@ package enum BenchStart {
         for span: Duration, with fault: BenchFault?, _ load: (@escaping Ready) async throws -> Value
     ) async throws -> (figures: Value, fault: BenchFault.Record?) {
         guard let fault else { return (try await load { LiveRuntime().now.advanced(by: lead) }, nil) }
-        return try await fault.during(span) { announce in
-            try await load {
-                let start: Instant = LiveRuntime().now.advanced(by: lead)
-                announce(start)
-                return start
-            }
+        let (starts, feed) = AsyncStream<Instant>.makeStream()
+        async let record: BenchFault.Record? = {
+            for await start in starts { return try await fault.strike(from: start, for: span) }
+            return nil
+        }()
+        let figures = try await load {
+            let start = LiveRuntime().now.advanced(by: lead)
+            feed.yield(start)
+            return start
         }
+        feed.finish()
+        return (figures, try await record)
     }
 }

@@ -38,7 +38,6 @@ package struct JobLoad: Sendable {
     }()
 
     private static let function = "bench.nothing"
-    private static let pickupFunction = "bench.pickup"
 
     /// Runs the load, and removes its keys before and after.
     ///
@@ -46,7 +45,9 @@ package struct JobLoad: Sendable {
     /// - Throws: `JobsError` or `RedisError`, ``JobLoadError`` when jobs are missing at the end, `CancellationError`.
     package func run(connect: @escaping @Sendable () throws -> RedisClient) async throws -> JobFigures {
         let client = try connect()
-        return try await Self.withOwnKeys([client]) { try await measure(client, connect) }
+        var figures = try await Self.withOwnKeys([client]) { try await measure(client, connect) }
+        figures.pickup = try await pickUp(connect)
+        return figures
     }
 
     /// Connects the clients and closes them afterwards. The benchmark's keys are removed before and after `body`.
@@ -72,7 +73,6 @@ package struct JobLoad: Sendable {
         }
         try await drain(queue, connect, progress, &figures)
         figures.outage = progress.longestOutage()
-        figures.pickup = try await pickUp(queue, connect)
         return figures
     }
 
@@ -85,14 +85,17 @@ package struct JobLoad: Sendable {
     ) async throws -> Throughput {
         let text = String(repeating: "x", count: payload)
         let options = options
-        let shared = Shared()
+        let next = Shared(0)
         let runtime = queue.client.runtime
         let start = runtime.now
         try await withThrowingTaskGroup(of: Void.self) { group in
             for _ in 0..<callers {
                 group.addTask {
                     while true {
-                        let begin = shared.next.add(batch, ordering: .relaxed).oldValue
+                        let begin = next.value.withLock { next in
+                            defer { next += batch }
+                            return next
+                        }
                         guard begin < count else { return }
                         let numbers = first + begin..<first + min(begin + batch, count)
                         try await queue.enqueue(
@@ -119,40 +122,32 @@ package struct JobLoad: Sendable {
     ) async throws {
         var handlers = HandlerRegistry()
         handlers.register(Self.function) { (_: Call, _: JobContext) in progress.advance() }
-        let crew = try (0..<workers).map { _ in
-            let client = try connect()
-            return (client, try worker(queue.name, client, handlers) { $0.burst = true })
-        }
+        let clients = try (0..<workers).map { _ in try connect() }
+        let crew = try clients.map { client in try worker(queue.name, client, handlers) { $0.burst = true } }
         let runtime = queue.client.runtime
-        for (client, _) in crew { try await client.ready() }
-        let shared = Shared()
-        let watch = runtime.own {
-            while !Task.isCancelled {
-                shared.peak.max(ProcessMemory.resident, ordering: .relaxed)
-                try? await runtime.sleep(for: .milliseconds(20))
+        let peak = Shared(0)
+        @Sendable func watchMemory() async {
+            while (try? await runtime.sleep(for: .milliseconds(20))) != nil {
+                peak.value.withLock { $0 = max($0, ProcessMemory.resident) }
             }
         }
-        let server = try await ServerMeters(queue.client)
-        let flushes = crew.reduce(0) { $0 + $1.0.writeCounters.batches }
-        let cpu = ProcessTime.used
-        let start = runtime.now
-        let outcome: Result<Void, any Error>
-        do {
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                for (_, worker) in crew { group.addTask { try await worker.run() } }
-                try await group.waitForAll()
+        try await closing(clients) {
+            for client in clients { try await client.ready() }
+            async let _: Void = watchMemory()
+            let server = try await ServerMeters(queue.client)
+            let flushes = clients.map(\.writeCounters.batches).reduce(0, +)
+            let cpu = ProcessTime.used
+            let start = runtime.now
+            try await withThrowingDiscardingTaskGroup { group in
+                for worker in crew { group.addTask { try await worker.run() } }
             }
-            outcome = .success(())
-        } catch { outcome = .failure(error) }
-        figures.drain = Throughput(operations: jobs, elapsed: start.duration(to: runtime.now))
-        figures.cpu = ProcessTime.used - cpu
-        figures.roundTrips = crew.reduce(0) { $0 + $1.0.writeCounters.batches } - flushes
-        if let server { figures.server = try await ServerMeters(queue.client).map { $0 - server } }
-        await watch.end()
-        figures.resident = max(shared.peak.load(ordering: .relaxed), ProcessMemory.resident)
-        for (client, _) in crew { await client.close() }
-        try outcome.get()
-        let finished = crew.reduce(0) { $0 + $1.1.counters.finished }
+            figures.drain = Throughput(operations: jobs, elapsed: start.duration(to: runtime.now))
+            figures.cpu = ProcessTime.used - cpu
+            figures.roundTrips = clients.map(\.writeCounters.batches).reduce(0, +) - flushes
+            if let server { figures.server = try await ServerMeters(queue.client).map { $0 - server } }
+            figures.resident = max(peak.value.withLock { $0 }, ProcessMemory.resident)
+        }
+        let finished = crew.map(\.counters.finished).reduce(0, +)
         guard finished == jobs else { throw JobLoadError(expected: jobs, finished: finished) }
     }
 
@@ -166,55 +161,17 @@ package struct JobLoad: Sendable {
         }
     }
 
-    // MARK: - Picking up
-
-    /// An open loop: each job is due at a moment of its own, whether or not the one before was picked up, and its span
-    /// counts from that moment to its handler's first step.
-    private func pickUp(
-        _ queue: Queue, _ connect: @escaping @Sendable () throws -> RedisClient
-    ) async throws -> Latencies {
-        let shared = Shared()
-        var handlers = HandlerRegistry()
-        handlers.register(Self.pickupFunction) { (due: Int64, context: JobContext) in
-            let span = Instant(nanoseconds: due).duration(to: context.runtime.now)
-            shared.spans.withLock { $0.record(span) }
-        }
-        let client = try connect()
-        try await client.ready()
-        // It ends by itself: whoever looked again and again whether it is done would disturb what is measured.
-        let worker = try worker(queue.name, client, handlers) { $0.maximumJobs = 1 + pickups }
-        let (count, interval, runtime) = (pickups, pickupInterval, queue.client.runtime)
-        let outcome: Result<Void, any Error>
-        do {
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { try await worker.run() }
-                // A first one, whose span is left out: connections and buffers are made by it.
-                try await queue.enqueue(Self.pickupFunction, runtime.now.nanoseconds)
-                while shared.spans.withLock({ $0.count }) < 1 { try await runtime.sleep(for: .milliseconds(5)) }
-                shared.spans.withLock { $0 = Latencies() }
-                let start = runtime.now.advanced(by: .milliseconds(100))
-                for number in 0..<count {
-                    group.addTask {
-                        let due = start.advanced(by: interval * number)
-                        try await runtime.sleep(until: due)
-                        try await queue.enqueue(Self.pickupFunction, due.nanoseconds)
-                    }
-                }
-                try await group.waitForAll()
-            }
-            outcome = .success(())
-        } catch { outcome = .failure(error) }
-        await client.close()
-        try outcome.get()
-        return shared.spans.withLock { $0 }
-    }
-
-    // MARK: -
-
-    private final class Shared: Sendable {
-        let next = Atomic<Int>(0)
-        let peak = Atomic<Int>(0)
-        let spans = Mutex(Latencies())
+    /// Empty jobs arrive at an idle worker.
+    private func pickUp(_ connect: @Sendable () throws -> RedisClient) async throws -> Latencies {
+        var idle = JobLoad(jobs: pickups)
+        idle.concurrency = concurrency
+        idle.payload = 0
+        var stream = JobStream(idle, rate: Int(.seconds(1) / pickupInterval), for: pickupInterval * pickups)
+        stream.dropsBacklog = false
+        // The worker needs a moment to begin its wait.
+        let figures = try await stream.run(connect: connect) { LiveRuntime().now.advanced(by: .milliseconds(100)) }
+        guard figures.ran == figures.due else { throw JobLoadError(expected: figures.due, finished: figures.ran) }
+        return figures.pickup
     }
 }
 

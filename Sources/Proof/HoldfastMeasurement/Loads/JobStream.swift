@@ -20,6 +20,8 @@ package struct JobStream: Sendable {
         let span: Duration
     }
 
+    /// Whether a producer that has fallen behind by the whole span leaves its remaining jobs out.
+    var dropsBacklog = true
     private let load: JobLoad
     private let rate: Int
     private let span: Duration
@@ -117,7 +119,7 @@ package struct JobStream: Sendable {
                 let end = runtime.now
                 tally.state.withLock { $0.figures.outages.record(from: first, to: end, succeeded: false) }
             }
-            if runtime.now >= end { return }
+            if dropsBacklog, runtime.now >= end { return }
         }
     }
 

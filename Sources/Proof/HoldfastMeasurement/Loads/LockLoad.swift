@@ -113,7 +113,7 @@ package struct LockLoad: Sendable, Codable {
         let pacing: Pacing? = pacing(from: start)
         let end: Instant = start.advanced(by: pacing == nil ? span : span * 2)
         let isShared: Bool = names == .shared
-        let shared: SharedFigures = SharedFigures(LockFigures(clients: clients, from: start, for: span))
+        let shared = Shared(LockFigures(clients: clients, from: start, for: span))
         try await runtime.sleep(until: start)
         try await withThrowingDiscardingTaskGroup { group in
             for client in localClients {
@@ -128,13 +128,13 @@ package struct LockLoad: Sendable, Codable {
                         let tenure: Tenure
                         do { tenure = try await cycle(client) } catch is Starvation {
                             let now = runtime.now
-                            return shared.figures.withLock { [requested] in
+                            return shared.value.withLock { [requested] in
                                 $0.recordStarvation(from: requested, to: now)
                             }
                         }
                         let now: Instant = runtime.now
                         let wait: Duration = requested.duration(to: tenure.began)
-                        shared.figures.withLock { [requested] figures in
+                        shared.value.withLock { [requested] figures in
                             figures.cyclesByClient[client] += 1
                             figures.acquire.record(wait)
                             figures.cycle.record(requested.duration(to: now))
@@ -151,15 +151,8 @@ package struct LockLoad: Sendable, Codable {
                 }
             }
         }
-        var figures: LockFigures = shared.figures.withLock { $0 }
+        var figures: LockFigures = shared.value.withLock { $0 }
         figures.elapsed = max(span, start.duration(to: runtime.now))
         return figures
-    }
-
-    /// With a histogram for each client, the histograms would push the measured data out of the processor's caches.
-    private final class SharedFigures: Sendable {
-        let figures: Mutex<LockFigures>
-
-        init(_ figures: LockFigures) { self.figures = Mutex(figures) }
     }
 }

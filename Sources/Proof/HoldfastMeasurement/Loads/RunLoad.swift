@@ -51,21 +51,17 @@ package struct RunLoad: Sendable {
         try await AgentRuns.with(store, locks: locks) { runs in
             if place == .caller { return try await measure(runs) }
             return try await AgentRuns.with(store, locks: locks) { served in
-                let worker: Worker = try worker(for: served)
-                async let working: Void = worker.run()
-                let figures: Figures = try await measure(runs)
-                worker.shutdown()
-                try await working
-                return figures
+                let slots = max(WorkerConfiguration().concurrency, callers)
+                return try await Self.worker(for: served, slots: slots).run(while: { try await measure(runs) })
             }
         }
     }
 
-    private func worker(for runs: AgentRuns) throws -> Worker {
+    static func worker(for runs: AgentRuns, slots: Int) throws -> Worker {
         var handlers: HandlerRegistry = HandlerRegistry()
         handlers.isGuest = true
         runs.serve(in: &handlers, workflows: Self.workflow)
-        return try Worker.measured(runs.queue, runs.client, handlers) { $0.concurrency = max($0.concurrency, callers) }
+        return try Worker.measured(runs.queue, runs.client, handlers, keys: runs.keys) { $0.concurrency = slots }
     }
 
     private func measure(_ runs: AgentRuns) async throws -> Figures {
