@@ -59,8 +59,8 @@ case "$battery" in
     smoke)
         # Locks, jobs and runs, briefly, and those of their mutants that are found almost at once.
         bounded "$holdfast" chaos run chaos/counter.yml chaos/readers.yml chaos/jobs.yml chaos/agents.yml \
-            --seconds 8 --hunt fence-off --hunt counted-out --hunt key-off --hunt two-step-claim \
-            --report "$report" "$@"
+            chaos/takeover.yml --seconds 8 --hunt fence-off --hunt counted-out --hunt key-off --hunt two-step-claim \
+            --hunt silence-counts-as-death --report "$report" "$@"
         ;;
     maintenance) side_by_side chaos/maintenance.yml --quiet "$@" ;;
     full) alone "$holdfast" chaos run chaos/*.yml --seeds 2 --mutants --report "$report" "$@" ;;

@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+package import HoldfastProcess
 package import HoldfastRuntime
 
 /// Stops or kills a process at a named point. The fault injector writes an order: a file named after the process and
@@ -50,7 +51,8 @@ package struct ChaosOrders: Sendable {
 }
 
 /// The live runtime, which also executes orders at named points.
-package struct ChaosRuntime: Runtime {
+package struct ChaosRuntime: LivenessRuntime {
+    package var liveness: any LivenessLocks = LivenessFiles()
     private let live = LiveRuntime()
     private let orders: ChaosOrders
     private let process: String

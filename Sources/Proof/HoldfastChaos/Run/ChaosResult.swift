@@ -208,6 +208,7 @@ extension Guarantee {
         case .jobs where !history.operations(HistoryFunction.start).isEmpty:
             RunCheck.judge(history, isDrained: isDrained)
         case .jobs: JobCheck.judge(history, isDrained: isDrained)
+        case .jobLeases: JobLeaseCheck.judge(history, lease: scenario.workload.jobLease)
         case .runs: RunCheck.judge(history, isDrained: isDrained)
         case .effects: EffectCheck.judge(history)
         case .serializability: SerializabilityCheck.judge(history)

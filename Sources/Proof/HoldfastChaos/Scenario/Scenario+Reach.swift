@@ -59,7 +59,7 @@ extension Workload.Kind {
         case .restoreOff, .releaseOnce: self == .leader
         case .lineOff: guarantees.contains(.order)
         case .keyOff, .staleCompletion: self == .jobs || self == .agents
-        case .twoStepClaim: self == .jobs
+        case .twoStepClaim, .silenceCountsAsDeath: self == .jobs
         case .ownerOff, .answerOff, .witnessOff: self == .agents
         case .versionOff, .claimOff, .readsOff: self == .races
         case .barrierOff, .barrierWriteOff, .fsyncOff, .splitCheckOff: true

@@ -81,7 +81,7 @@ package struct Workload: Sendable, Hashable {
             case .agents: [.ledger, .runs, .effects, .jobs, .acceptance, .tokens, .tenures, .leases, .liveness]
             case .counter, .election, .readers:
                 [.tokens, .tenures, .leases, .updates, .linearizability, .liveness, .order]
-            case .jobs: [.jobs]
+            case .jobs: [.jobs, .jobLeases]
             case .leader: [.tokens, .tenures, .updates, .linearizability, .leader, .freeLocks, .maintenance]
             case .races: [.serializability, .runs, .effects, .tokens, .tenures]
             }
@@ -119,6 +119,7 @@ package enum Guarantee: String, Sendable, Hashable, Codable, CaseIterable {
     case tokens, tenures, leases, acceptance, updates, ledger, linearizability, jobs, runs, effects, liveness, order
     case serializability, leader, maintenance
     case freeLocks = "free-locks"
+    case jobLeases = "job-leases"
 }
 
 /// A protection that is switched off, to test whether the checkers detect its absence.
@@ -145,6 +146,8 @@ package enum Mutant: String, Sendable, Hashable, Codable, CaseIterable {
     case twoStepClaim = "two-step-claim"
     /// A result is recorded even if the execution no longer owns the job.
     case staleCompletion = "stale-completion"
+    /// Workers take a paused worker for dead, and end its leases.
+    case silenceCountsAsDeath = "silence-counts-as-death"
     /// The journal of an agent's run accepts entries from a worker that has lost the run.
     case ownerOff = "owner-off"
     /// A worker that continues an agent's run asks the model again for its last answer.

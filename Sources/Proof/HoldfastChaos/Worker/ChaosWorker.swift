@@ -1,6 +1,7 @@
 import HoldfastHistory
 import HoldfastJobs
 import HoldfastLocks
+import HoldfastProcess
 import HoldfastRedis
 import HoldfastRuntime
 import Logging
@@ -39,7 +40,7 @@ package struct ChaosWorker: Sendable {
     /// Works until the calling task is cancelled. Running jobs are then given back.
     package func run() async throws {
         let settings = try WorkerSettings.load(from: directory)
-        let runtime = ChaosRuntime(orders: ChaosOrders(directory: "\(directory)/orders"), process: name)
+        let runtime = runtime(settings.mutant)
         let history = try HistoryWriter(
             path: "\(directory)/history/\(name).jsonl", client: name, number: number, runtime: runtime)
         let log = Logger(label: "holdfast.chaos") { label in
@@ -55,6 +56,13 @@ package struct ChaosWorker: Sendable {
             programLine: JobProgram.line(program, in: directory), store: store, locks: locks, history: history,
             runtime: runtime, log: log)
         try await withCleanUp({ await close(seat) }) { try await work(seat, beside: accomplice(seat)) }
+    }
+
+    private func runtime(_ mutant: Mutant?) -> ChaosRuntime {
+        var runtime = ChaosRuntime(orders: ChaosOrders(directory: "\(directory)/orders"), process: name)
+        // The files of killed workers go with the run's directory.
+        runtime.liveness = mutant == .silenceCountsAsDeath ? HastyLiveness(in: directory) : LivenessFiles(in: directory)
+        return runtime
     }
 
     /// The usual sockets, unless the run lacks a protection that is part of what is sent to the lock nodes.
