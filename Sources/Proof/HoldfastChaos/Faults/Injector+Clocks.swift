@@ -1,4 +1,5 @@
 import HoldfastCluster
+import HoldfastLocks
 import HoldfastRedis
 import HoldfastRuntime
 
@@ -41,10 +42,8 @@ extension Injector {
 
     /// By how much a server's clock is ahead of this process's; nil when it does not answer.
     private func clockOffset(of node: ClusterMember) async -> Duration? {
-        let reply = await ask(node, RedisCommand("TIME"))
-        guard let parts = reply?.array, parts.count == 2, let seconds = parts[0].text.flatMap({ Int64($0) }),
-            let microseconds = parts[1].text.flatMap({ Int64($0) })
-        else { return nil }
-        return .microseconds(seconds * 1_000_000 + microseconds - runtime.wallTime.microseconds)
+        await ask(node, RedisCommand("TIME"))?.time.map {
+            .microseconds($0.microseconds - runtime.wallTime.microseconds)
+        }
     }
 }

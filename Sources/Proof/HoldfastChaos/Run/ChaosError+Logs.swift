@@ -10,8 +10,7 @@ extension ChaosError {
     }
 
     package func quoting(log path: String) -> ChaosError {
-        let text = FileManager.default.contents(atPath: path).map { String(decoding: $0, as: UTF8.self) } ?? ""
-        let lines = text.split(separator: "\n").suffix(5).map { "\n    \($0)" }
+        let lines = String(endOfFile: path).split(separator: "\n").suffix(5).map { "\n    \($0)" }
         var error = self
         if !lines.isEmpty { error.description += ". It wrote last:\(lines.joined())" }
         return error

@@ -1,22 +1,16 @@
-import Foundation
 import Glibc
-import HoldfastProcess
 import HoldfastRuntime
 import Synchronization
 
 /// The page of memory, shared through a file, in which a server with the ``ClockShim`` looks its clock up.
 final class ClockPage: Sendable {
-    let path: String
+    private let path: String
     private let runtime: any Runtime
     private let sequence = Mutex<UInt64>(0)
 
-    /// - Throws: ``ChaosError`` when the file cannot be made.
-    init(path: String, runtime: any Runtime) throws(ChaosError) {
+    init(path: String, runtime: any Runtime) {
         self.path = path
         self.runtime = runtime
-        do { try Data(count: 4096).write(to: URL(fileURLWithPath: path)) } catch {
-            throw ChaosError("cannot write \(path): \(error.systemReason)")
-        }
     }
 
     /// From now on the clock shows `shift` more than it is, and runs `rate` times as fast.

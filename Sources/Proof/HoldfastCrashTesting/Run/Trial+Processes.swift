@@ -1,4 +1,3 @@
-import Foundation
 import HoldfastChaos
 import HoldfastProcess
 import HoldfastRaces
@@ -67,7 +66,7 @@ extension Trial {
         for (place, line) in file.counts.enumerated() {
             let output: String = "\(folder)/\(processes.count).out"
             try await complete(try await spawn(line, role: nil, output: output), name: "count")
-            let text: String = Self.text(of: output, limit: StandInServer.bodyLimit).replacing(id, with: "{run}")
+            let text: String = String(endOfFile: output, atMost: StandInServer.bodyLimit).replacing(id, with: "{run}")
             let title: String = file.counts.count > 1 ? "count \(place + 1)" : "count"
             for (name, count) in try EffectCounts.parse(text) {
                 counts[name.isEmpty ? title : "\(title) of \(name)"] = count
@@ -95,16 +94,8 @@ extension Trial {
 
     /// The last lines of a log.
     static func tail(of path: String) -> String {
-        text(of: path, limit: 8192).split(whereSeparator: \.isNewline).suffix(15).map { String($0).brief }
+        String(endOfFile: path, atMost: 8192).split(whereSeparator: \.isNewline).suffix(15).map { String($0).brief }
             .joined(separator: "\n")
-    }
-
-    private static func text(of path: String, limit: Int) -> String {
-        guard let file = FileHandle(forReadingAtPath: path) else { return "" }
-        defer { try? file.close() }
-        let size: UInt64 = (try? file.seekToEnd()) ?? 0
-        try? file.seek(toOffset: size - min(size, UInt64(limit)))
-        return String(decoding: (try? file.read(upToCount: limit)) ?? Data(), as: UTF8.self)
     }
 
     private func spawn(

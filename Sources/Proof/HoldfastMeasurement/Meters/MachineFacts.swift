@@ -43,10 +43,7 @@ package struct MachineFacts: Sendable, Encodable {
 
     /// The rest of the first line that begins with `name`.
     private static func value(of name: String, in path: String) -> String? {
-        guard let file = FileHandle(forReadingAtPath: path) else { return nil }
-        defer { try? file.close() }
-        let text: String = String(decoding: (try? file.read(upToCount: 4096)) ?? Data(), as: UTF8.self)
-        return text.split(separator: "\n").first { $0.hasPrefix(name) }?.dropFirst(name.count)
+        CPUTimes.text(of: path).split(separator: "\n").first { $0.hasPrefix(name) }?.dropFirst(name.count)
             .trimmingCharacters(in: CharacterSet(charactersIn: " \t:=\""))
     }
 }
