@@ -16,7 +16,7 @@ COPY --from=packaging /src/dist/ /
 FROM swift:6.3-bookworm AS build
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends libhiredis-dev libcurl4-openssl-dev zlib1g-dev libsqlite3-dev \
-        libssl-dev librabbitmq-dev python3 \
+        libssl-dev librabbitmq-dev libexpat1-dev libminizip-dev libuchardet-dev python3 \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 # SwiftPM needs the folder of every target, also of those that it does not build.
@@ -36,10 +36,10 @@ RUN HOLDFAST_COMMIT="$COMMIT" scripts/install.sh .build/release/holdfast /usr/lo
 
 FROM swift:6.3-bookworm-slim AS program
 # redis-server is for `holdfast demo` and `holdfast cluster` inside the container; no service of it is started.
-# poppler-utils and uchardet read documents. tzdata has the time zones of cron entries. libpq5 is for the archive.
+# poppler-utils reads PDF files. tzdata has the time zones of cron entries. libpq5 is for the archive.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends libhiredis0.14 libcurl4 libssl3 librabbitmq4 zlib1g \
-        ca-certificates libsqlite3-0 libpq5 redis-server poppler-utils uchardet tzdata \
+        libexpat1 libminizip1 libuchardet0 ca-certificates libsqlite3-0 libpq5 redis-server poppler-utils tzdata \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --create-home --uid 10001 holdfast \
     # A volume for tokens gets the owner of this directory.

@@ -267,6 +267,9 @@ add(
 add(
     "Sources/Integrations",
     [
+        .target(
+            name: "CFileFormats",
+            linkerSettings: [.linkedLibrary("expat"), .linkedLibrary("minizip"), .linkedLibrary("uchardet")]),
         .target(name: "CRabbitMQ", linkerSettings: [.linkedLibrary("rabbitmq"), .linkedLibrary("ssl")]),
         module(
             "HoldfastCelery",
@@ -285,7 +288,7 @@ add(
         module(
             "HoldfastDocuments",
             [
-                "CZlib", "HoldfastAgents", "HoldfastCrypto", "HoldfastHTTP", "HoldfastJobs", "HoldfastPostgres",
+                "CFileFormats", "HoldfastAgents", "HoldfastCrypto", "HoldfastHTTP", "HoldfastJobs", "HoldfastPostgres",
                 "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime", sqlite,
             ]),
         module(
@@ -629,7 +632,8 @@ add(
         tests(
             "HoldfastDocumentsTests",
             [
-                "HoldfastDocuments", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP", "HoldfastJobs",
+                "CFileFormats", "HoldfastDocuments", "HoldfastAgents", "HoldfastCluster", "HoldfastHTTP",
+                "HoldfastJobs",
                 "HoldfastMain", "HoldfastPostgres", "HoldfastProcess", "HoldfastRedis", "HoldfastRuntime",
                 "LocalHTTPServer", "TestWorld", "DocumentQuestions", "RedisFixture", "HoldfastTesting", sqlite,
             ]),

@@ -21,11 +21,15 @@ __asm__(".symver first_hypotf, hypotf@" FIRST);
 PRIVATE double hypot(double x, double y) { return first_hypot(x, y); }
 PRIVATE float hypotf(float x, float y) { return first_hypotf(x, y); }
 
-// glibc has it since 2.36, and libstdc++ uses it for std::random_device.
-PRIVATE uint32_t arc4random(void) {
-    uint32_t value;
-    while (getrandom(&value, sizeof value, 0) != sizeof value) {
+// glibc has both since 2.36. Expat salts its hash tables with the first, and std::random_device uses the second.
+PRIVATE void arc4random_buf(void *buffer, size_t length) {
+    while (getrandom(buffer, length, 0) != (ssize_t)length) {
         if (errno != EINTR) abort();
     }
+}
+
+PRIVATE uint32_t arc4random(void) {
+    uint32_t value;
+    arc4random_buf(&value, sizeof value);
     return value;
 }

@@ -66,6 +66,9 @@ include zlib.h || missing+=(zlib1g-dev)
 include sqlite3.h || missing+=(libsqlite3-dev)
 include openssl/evp.h || missing+=(libssl-dev)
 include amqp.h || missing+=(librabbitmq-dev)
+include expat.h || missing+=(libexpat1-dev)
+include minizip/unzip.h || missing+=(libminizip-dev)
+include uchardet/uchardet.h || missing+=(libuchardet-dev)
 has redis-server || has valkey-server || [[ -n "${HOLDFAST_REDIS_SERVER:-}" ]] || missing+=(redis-server)
 # Ubuntu 22.04 has Redis 6.0, which lacks commands that jobs and runs need.
 if [[ -z "${HOLDFAST_REDIS_SERVER:-}" ]] && has redis-server &&
@@ -92,9 +95,8 @@ if [[ "$level" != program && "$level" != python ]]; then
 fi
 
 if [[ "$level" != program && "$level" != python && "$level" != test ]]; then
-    # They read documents, see docs/agent-files/documents.md.
+    # It reads documents, see docs/agent-files/documents.md.
     has pdftotext || missing+=(poppler-utils)
-    has uchardet || missing+=(uchardet)
     # Chaos runs cut the network with them where they may.
     has_daemon nft || missing+=(nftables)
     has ip || missing+=(iproute2)
@@ -154,6 +156,7 @@ by_hand="sudo apt-get update && sudo apt-get install --yes --no-install-recommen
 if ! has apt-get && has dnf && [[ "$level" == program || "$level" == python ]]; then
     declare -A fedora=([libhiredis-dev]=hiredis-devel [libcurl4-openssl-dev]=libcurl-devel [zlib1g-dev]=zlib-devel
         [libsqlite3-dev]=sqlite-devel [libssl-dev]=openssl-devel [librabbitmq-dev]=librabbitmq-devel
+        [libexpat1-dev]=expat-devel [libminizip-dev]=minizip-ng-compat-devel [libuchardet-dev]=uchardet-devel
         [redis-server]=valkey [python3-venv]=python3-libs [postgresql]='postgresql-server libpq')
     for index in "${!missing[@]}"; do missing[index]="${fedora[${missing[index]}]:-${missing[index]}}"; done
     say "missing: ${missing[*]}. Install them with:"

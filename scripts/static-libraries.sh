@@ -19,7 +19,8 @@ release="${release#debian }"
 
 # Each library with the package that has its licence.
 libraries=(hiredis:libhiredis-dev rabbitmq:librabbitmq-dev sqlite3:libsqlite3-dev z:zlib1g-dev ssl:libssl-dev
-    crypto:libssl-dev nghttp2:libnghttp2-dev "stdc++:libstdc++-$(gcc -dumpversion)-dev")
+    crypto:libssl-dev nghttp2:libnghttp2-dev expat:libexpat1-dev minizip:libminizip-dev uchardet:libuchardet-dev
+    "stdc++:libstdc++-$(gcc -dumpversion)-dev")
 mapfile -t packages < <(printf '%s\n' "${libraries[@]#*:}" libcurl4-openssl-dev | sort -u)
 inputs="$(dpkg-query --show "${packages[@]}" && cat scripts/static-libraries.sh packaging/glibc-2.34.c)"
 [[ "$inputs" != "$(cat "$folder/inputs" 2>/dev/null)" ]] || exit 0
@@ -55,11 +56,17 @@ done
 gcc -O2 -fPIC -Wall -Werror -c packaging/glibc-2.34.c -o "$folder/lib/glibc.o"
 # A linker script, so that -lcurl brings along what a shared libcurl would.
 echo "INPUT(\"$folder/lib/glibc.o\") GROUP(\"$curl/libcurl.a\" -lnghttp2 -lssl -lcrypto -lz)" >"$folder/lib/libcurl.a"
+# The same for two libraries that need others.
+for pair in minizip:z uchardet:stdc++; do
+    rm "$folder/lib/lib${pair%:*}.a"
+    echo "GROUP(\"$(gcc -print-file-name="lib${pair%:*}.a")\" -l${pair#*:})" >"$folder/lib/lib${pair%:*}.a"
+done
 
 {
     dpkg-query --show --showformat 'Linked statically: ${source:Package} ${source:Version}\n' "${packages[@]}"
     # Foundation contains its own copy of ICU.
     for package in "${packages[@]}" libicu-dev; do tail --verbose --lines=+1 "/usr/share/doc/$package/copyright"; done
+    tail --verbose --lines=+1 /usr/share/common-licenses/MPL-1.1 # uchardet
 } >"$folder/licences"
 echo "$inputs" >"$folder/inputs"
 # SwiftPM does not watch these libraries, so it would keep a program that was linked with others.
