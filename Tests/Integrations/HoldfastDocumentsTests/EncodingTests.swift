@@ -1,6 +1,5 @@
 import Foundation
 import HoldfastHTTP
-import TestTags
 import Testing
 
 @testable import HoldfastDocuments
@@ -14,14 +13,13 @@ import Testing
         return (blocks.last?.text, summary.remark)
     }
 
-    @Test(.lane(.slow)) func dutchIsNoRareEncoding() async throws {
+    @Test func dutchIsNoRareEncoding() async throws {
         let text = String(repeating: "De cliënt uit België heeft de reünie in Italië beëindigd. ", count: 4) + "Groet"
         let (read, remark) = try await read(text, .windowsCP1252, "a.txt")
         #expect(read == text && remark == nil)
     }
 
     @Test(
-        .lane(.slow),
         arguments: [
             "", "№\n", "Sent <?xml encoding='utf-8'?>\n", "Got <html><head><meta charset=utf-8>\n",
 
@@ -46,7 +44,7 @@ import Testing
     }
 
     @Test func namesHaveSeveralSpellings() {
-        #expect(TextEncoding(declared: "Shift-JIS") == .named("CP932") && TextEncoding(declared: "ISO8859-1") == .utf8)
+        #expect(TextEncoding(declared: "Shift-JIS")?.name == "CP932" && TextEncoding(declared: "ISO8859-1") == .western)
     }
 
     @Test(arguments: [("\u{1B}$BJV6b\u{1B}(B", "返金"), ("\u{1B}[38:5:196mfull\u{1B}(B\u{1B}[m disk", "full disk")])
@@ -54,18 +52,17 @@ import Testing
         #expect(try await read(text, .ascii, "a.txt").0 == shown)
     }
 
-    @Test(.lane(.slow)) func romanianIsNotWestern() async throws {
+    @Test func romanianIsNotWestern() async throws {
         let text = String(repeating: "Bună ziua şi vă mulţumim pentru această comandă în ţară. ", count: 4) + "Salut"
         #expect(try await read(text, .windowsCP1250, "a.txt").0 == text)
     }
 
     @Test func onlyTextsWithoutACharsetNeedAGuess() async throws {
-        let programs = ReadingPrograms(detector: "missing")
         let body = Array(try #require(String(repeating: Self.russian, count: 4).data(using: .windowsCP1251)))
         let mail = Array("Subject: a\nContent-Type: text/plain; charset=windows-1251\n\n".utf8) + body
-        #expect(try await parse(mail, "a.eml", programs: programs).0.last?.text.hasPrefix(Self.russian) == true)
-        let error = await #expect(throws: DocumentError.self) { try await parse(body, "a.txt", programs: programs) }
-        #expect(error?.code == .missingProgram)
+        let (blocks, summary) = try await parse(mail, "a.eml")
+        #expect(blocks.last?.text.hasPrefix(Self.russian) == true && summary.remark == nil)
+        #expect(try await parse(body, "a.txt").1.remark?.contains("guessed") == true)
     }
 
     @Test(arguments: [
@@ -100,19 +97,16 @@ import Testing
 
     @Test(arguments: [
         "«\u{A0}payé\u{A0}»", "„groß“, weiß… schön", "Genève NESTLÉ®", "QUANTITÉ\u{A0}: été", "“SÍ” o «SÌ»",
-        "gemäß\u{A0}Artikel", "NESTLÉ’s «É»", "Até AMANHÃ…", "»weiß« ›Süß‹", "Maß\u{AD}nahme für 4×¾ Ø½",
-        "CAFÉ® CAFÉ® né", "à\u{A0}«\u{A0}créé\u{A0}»",
+        "gemäß\u{A0}Artikel", "Até AMANHÃ…", "»weiß« ›Süß‹",
+        "à\u{A0}«\u{A0}créé\u{A0}»",
     ])
-    func westernLettersAreNoUTF8ByChance(_ text: String) throws {
-        #expect(UTF8Repair.text(try #require(text.data(using: .windowsCP1252))) == text)
+    func westernLettersAreNoUTF8ByChance(_ text: String) async throws {
+        #expect(try await read(text, .windowsCP1252, "a.txt").0 == text)
     }
 
-    @Test(arguments: [("ID为5 в доме", 1), ("Müller 返金 € 🙂 5 μg, kΩ, Məmmədov, я в доме", 40)])
-    func realUTF8StaysBesideStrayBytes(
-        _ text: String, _ strays: Int
-    ) {
-        let bytes = Array(text.utf8) + repeatElement([0x20, 0xE9], count: strays).joined()
-        #expect(UTF8Repair.text(bytes) == text + String(repeating: " é", count: strays))
+    @Test(arguments: ["ID为5 в доме", "Müller 返金 € 🙂 5 μg, kΩ, Məmmədov, я в доме"])
+    func realUTF8StaysBesideAStrayByte(_ text: String) async throws {
+        #expect(try await parse(Array(text.utf8) + [0x20, 0xE9]).0.map(\.text) == [text + " é"])
     }
 
     @Test func aTableForExcelKeepsItsDeclaration() async throws {

@@ -140,6 +140,7 @@ import Testing
         (multipart("alternative", "\nHi", "Content-Type: text/markdown\n\n*Hi*"), "a.eml", "Hi"),
         (multipart("alternative", "\n点検して\nください", "Content-Type: text/html\n\n点検してください"), "a.eml", "点検して\nください"),
         ("Content-Type: text/plain; charset=utf-8\n\nGrüße\0 an alle", "a.eml", "Grüße an alle"),
+        ("Content-Type: text/plain; charset=utf-8\n\nThank you\0", "a.eml", "Thank you"),
         ("Content-Type: multipart/mixed; boundary=lost\n\nHi", "a.eml", "Hi"),
         ("14   \nSubject: A\n\nHi<plist>notes</plist>", "1.emlx", "Hi"),
         ("MIME-Version: 1.0\nContent-Type: text/html\n\n<p>Hi", "page", "Hi"),

@@ -52,6 +52,37 @@ import Testing
         #expect(error?.message.contains("a password protects it") == true)
     }
 
+    @Test(arguments: [
+        ("<!DOCTYPE t [<!ENTITY a SYSTEM 'mimetype'>]><p>&a;</p>", "declares entities"),
+        ("<!DOCTYPE t [<!ENTITY a 'b'><!ENTITY c '&a;&a;'>]><p>&c;</p>", "declares entities"),
+        (String(repeating: "<p>", count: 1001) + String(repeating: "</p>", count: 1001), "deeper than 1000"),
+        ("<t><p>One</p>\n<p>Two", "at line 2"),
+    ])
+    func unreadableXMLIsNamed(_ xml: String, _ reason: String) async throws {
+        let file = SampleFiles.archive([("mimetype", "application/vnd.oasis.opendocument.text"), ("content.xml", xml)])
+        #expect(await refusal(file)?.contains(reason) == true)
+    }
+
+    @Test func aLongDocumentIsReadToItsEnd() async throws {
+        let lines = (1...1000).map { "\($0) & more" }
+        let xml = lines.map { "<text:p>\($0.replacing("&", with: "<text:s/>&amp;"))</text:p>" }.joined()
+        #expect(try await texts(openDocument(xml)) == lines)
+    }
+
+    @Test func anArchiveIsChecked() async throws {
+        var file = openDocument("<text:p>5 kg</text:p>")
+        #expect(await refusal(file.replacing("5 kg".utf8, with: "6 kg".utf8))?.contains("damaged") == true)
+        // The highest byte of the size stands 19 bytes before the name in the list of files.
+        file[try #require(file.ranges(of: "content.xml".utf8).last).lowerBound - 19] = 0x10
+        #expect(await refusal(file)?.contains("larger than 256 MiB") == true)
+    }
+
+    private func refusal(_ file: [UInt8]) async -> String? {
+        await #expect(throws: DocumentError.self) {
+            try await parse(file, programs: ReadingPrograms(libreOffice: "missing"))
+        }?.message
+    }
+
     private static let styles = """
         <w:styles><w:style w:styleId="Titel"><w:name w:val="Title"/></w:style>
         <w:style w:styleId="berschrift2"><w:name w:val="heading 2"/><w:pPr><w:outlineLvl w:val="1"/></w:pPr></w:style>

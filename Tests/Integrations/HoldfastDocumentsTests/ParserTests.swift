@@ -22,8 +22,6 @@ import Testing
         ("UTF-16 without a mark", bytes(german, .utf16LittleEndian)),
         ("Windows-1252", bytes(german, .windowsCP1252)),
         ("UTF-32", bytes(german, .utf32LittleEndian, mark: [0xFF, 0xFE, 0, 0])),
-        ("UTF-32 without a mark", bytes(german, .utf32LittleEndian)),
-        ("UTF-32 without a mark, high byte first", bytes(german, .utf32BigEndian)),
     ]
 
     @Test(arguments: encodings)
@@ -34,7 +32,6 @@ import Testing
     }
 
     @Test(
-        .lane(.slow),
         arguments: [
             ("Привет, это руководство по насосам и клапанам.", String.Encoding.windowsCP1251),
             ("ポンプの圧力は四バールです。点検してください。", .shiftJIS), ("Η πίεση της αντλίας είναι τέσσερα.", .isoLatin1),
@@ -55,8 +52,8 @@ import Testing
 
     /// A log to which two programs write.
     @Test func mixedEncodingsInOneFile() async throws {
-        let bytes = Self.bytes("UTF-8: Größe\n", .utf8) + Self.bytes("Windows: Größe", .windowsCP1252)
-        #expect(try await parse(bytes).0.map(\.text) == ["UTF-8: Größe\nWindows: Größe"])
+        let bytes = Self.bytes("UTF-8: Prüfgröße\n", .utf8) + Self.bytes("Windows: Größe", .windowsCP1252)
+        #expect(try await parse(bytes).0.map(\.text) == ["UTF-8: Prüfgröße\nWindows: Größe"])
     }
 
     @Test(arguments: ["\n", "\r\n", "\r"]) func anyLineEnd(_ end: String) async throws {

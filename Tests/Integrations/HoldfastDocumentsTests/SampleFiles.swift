@@ -1,3 +1,4 @@
+import CFileFormats
 import Foundation
 import HoldfastProcess
 import Testing
@@ -46,8 +47,9 @@ enum SampleFiles {
         var (data, list): ([UInt8], [UInt8]) = ([], [])
         for file in files {
             let (name, text) = (Array(file.name.utf8), Array(file.text.utf8))
-            // Version, flags, no compression, time, no checksum, both sizes, and the lengths of the name and the rest.
-            let common = bytes(20, 14) + bytes(text.count, 4) + bytes(text.count, 4) + bytes(name.count, 4)
+            // Version, flags, no compression, time, the checksum, both sizes, and the lengths of the name and the rest.
+            let checksum = Int(crc32(0, text, uInt(text.count)))
+            let common = bytes(20, 10) + [checksum, text.count, text.count, name.count].flatMap { bytes($0, 4) }
             list += [0x50, 0x4B, 1, 2, 20, 0] + common + bytes(0, 10) + bytes(data.count, 4) + name
             data += [0x50, 0x4B, 3, 4] + common + name + text
         }

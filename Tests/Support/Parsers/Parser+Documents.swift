@@ -23,14 +23,14 @@ extension Parser {
                     + #"\u-10179?\u-8704?\par \trowd\intbl a{\footnote b}\cell\row\pard{\*\x y}\bin2 {}\~\v z}"#
             ]
         ) { bytes in
-            _ = try RichText.html(bytes)
+            _ = RichText.html(bytes)
             return nil
         },
         Parser(
             "open-document",
             [
-                "<?xml?><!-- a --><t><text:p a='>'>b<![CDATA[<]]><text:s/>"
-                    + "<text:note-body><text:p>c</text:p></text:note-body><draw:object href='o'/>",
+                "<?xml version='1.0'?><!-- a --><t><text:p a='>'>b<![CDATA[<]]><text:s/>"
+                    + "<text:note-body><text:p>c</text:p></text:note-body><draw:object href='o'/></text:p></t>",
                 "<math><mfrac><mn>1</mn><msqrt><mi>x</mi></msqrt></mfrac><annotation>a</annotation></math>",
             ]
         ) { bytes in
@@ -50,9 +50,6 @@ extension Parser {
         },
     ]
 
-    /// Whether bytes are Windows-1252 is judged by their whole piece, so only UTF-8 is the same byte by byte.
-    private static func repaired(_ bytes: [UInt8]) -> [UInt8] { Array(UTF8Repair.text(bytes).utf8) }
-
     /// Passages are what is found, so each must fit, and none may be empty.
     private static func blocks(of bytes: [UInt8], _ fresh: some BlockReader) -> String? {
         func read(_ pieces: [ArraySlice<UInt8>]) -> [Block] {
@@ -64,7 +61,7 @@ extension Parser {
             reader.finish(into: &blocks)
             return blocks
         }
-        if let difference = differs(repaired(bytes), read) { return difference }
+        if let difference = differs(bytes, read) { return difference }
         var splitter = Splitter(size: 64)
         var parts: [Splitter.Part] = []
         for block in read([bytes[...]]) { splitter.add(block, into: &parts) }
@@ -84,16 +81,12 @@ extension Parser {
     ]
 
     private static func encoding(_ bytes: [UInt8]) -> String? {
-        guard let encoding = TextEncoding(markOf: bytes) ?? TextEncoding.declared(in: bytes, isPage: true),
-            (try? TextDecoder(encoding)) != nil
-        else { return nil }
-        let difference = differs(encoding == .utf8 ? repaired(bytes) : bytes) { pieces in
+        _ = DocumentFormat(head: bytes, name: "a")
+        let encoding = TextEncoding(of: bytes, isPage: true)
+        return differs(bytes) { pieces in
             guard let decoder = try? TextDecoder(encoding) else { return [UInt8]() }
             return pieces.flatMap { decoder.decode(Array($0)) } + decoder.decode([], isLast: true)
         }
-        let text = (try? TextDecoder(encoding))?.decode(bytes, isLast: true)
-        _ = DocumentFormat(head: bytes, text: text.map { String(decoding: $0, as: UTF8.self) }, name: "a")
-        return difference
     }
 
     private static let mail = [

@@ -9,18 +9,17 @@ enum BookText {
         if encryption.contains(Array("xmlenc#aes".utf8)) {
             throw DocumentError(.unreadable, "it has copy protection: add a copy without it")
         }
-        let container = try XMLMarkup(try archive.content(of: "META-INF/container.xml") ?? [])
-        let package = container.lazy.compactMap { part in
-            if case .start(let tag) = part, tag.name == "rootfile" { tag["full-path"] } else { nil }
-        }.first
-        guard let package, let list = try archive.content(of: package) else {
+        let container = XMLMarkup(try archive.content(of: "META-INF/container.xml") ?? [])
+        guard let package = try container.next("rootfile")?["full-path"], let list = try archive.content(of: package)
+        else {
             throw DocumentError(.unreadable, "it does not list its chapters")
         }
         let folder = URL(filePath: "/" + package).deletingLastPathComponent()
         var (files, chapters): ([String: String], [String]) = ([:], [])
-        var title: [UInt8] = []
+        var title = ""
         var isTitle = false
-        for part in try XMLMarkup(list) {
+        let markup = XMLMarkup(list)
+        while let part = try markup.next() {
             switch part {
             case .start(let tag) where tag.name == "item" && tag["properties"]?.contains("nav") != true:
                 if let id = tag["id"] { files[id] = tag["href"] }
@@ -31,12 +30,12 @@ enum BookText {
             case .end: isTitle = false
             }
         }
-        var html = Array("<title>".utf8) + title + Array("</title>".utf8)
+        var html = Array("<title>\(HTMLWriter.escaped(title))</title>".utf8)
         for chapter in chapters {
             guard let file = files[chapter]?.removingPercentEncoding else { continue }
             let path = folder.appending(path: file).standardized.path.dropFirst()
             guard let content = try archive.content(of: String(path)) else { continue }
-            html += try TextDecoder(TextEncoding(markOf: content) ?? .utf8).decode(content, isLast: true)
+            html += TextEncoding(of: content, isPage: true).text(content).utf8
         }
         return html
     }

@@ -20,15 +20,14 @@ enum DocumentFormat: Sendable, Hashable {
 
     /// - Parameters:
     ///   - head: The first 64 KiB or the whole file.
-    ///   - text: The same as text, if it is text.
     ///   - files: The names in it, if it is a ZIP archive that can be read.
-    init(head: [UInt8], text: String?, name: String, files: [String] = []) {
+    init(head: [UInt8], name: String, files: [String] = []) {
         let suffix = name.split(separator: "/").last?.split(separator: ".").dropFirst().last?.lowercased() ?? ""
         func begins(_ bytes: UInt8...) -> Bool { head.starts(with: bytes) }
         if head.isEmpty {
             self = .empty
         } else if files.isEmpty, Self.isPDF(head, suffix),
-            ![.mail, .mailbox].contains(Self.ofText(UTF8Repair.text(head.prefix(1024)), suffix))
+            ![.mail, .mailbox].contains(Self.ofText(String(decoding: head.prefix(1024), as: UTF8.self), suffix))
         {
             self = .pdf
         } else if head.starts(with: Array("{\\rtf".utf8)) {
@@ -48,15 +47,23 @@ enum DocumentFormat: Sendable, Hashable {
             || begins(0x28, 0xB5, 0x2F, 0xFD) || begins(0x37, 0x7A, 0xBC, 0xAF)
         {
             self = .refused("it is compressed: unpack it, and add its content")
-        } else if let text {
-            self = Self.ofText(text, suffix)
+        } else if let marked = TextEncoding(markOf: head) {
+            self = Self.ofText(marked.text(head), suffix)
+        } else if Self.isText(head) {
+            self = Self.ofText(String(decoding: head, as: UTF8.self), suffix)
         } else {
             // The parts of a mail may be binary.
-            let format: DocumentFormat = Self.ofText(UTF8Repair.text(head), "")
+            let format: DocumentFormat = Self.ofText(String(decoding: head, as: UTF8.self), "")
             self =
                 [.mail, .mailbox].contains(format)
                 ? format : .refused("it is neither text nor in a format that is known here")
         }
+    }
+
+    /// Logs have zeros where a machine has crashed, and exports where fields have a fixed width.
+    private static func isText(_ head: [UInt8]) -> Bool {
+        !head.contains(0)
+            || !head.contains { (0x01...0x08).contains($0) || (0x0E...0x1A).contains($0) } && TextEncoding.isUTF8(head)
     }
 
     /// Some PDF files have other bytes before their mark, and some texts mention the mark.

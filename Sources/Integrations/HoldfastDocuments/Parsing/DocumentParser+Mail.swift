@@ -88,8 +88,7 @@ extension DocumentParser {
         } else if type == "text/plain" || type.hasPrefix("multipart/") {
             content.add(try await text(of: part, TextReader(.plain)))
         } else if isForm, type == "text/calendar" {
-            let decoder: TextDecoder = try TextDecoder(part.encoding?.corrected(for: part.content) ?? .utf8)
-            content.add(invitation: UTF8Repair.text(decoder.decode(part.content, isLast: true)))
+            content.add(invitation: TextEncoding(of: part.content, declared: part.encoding).text(part.content))
         } else if isForm, type.hasPrefix("text/"), !["text/css", "text/rtf"].contains(type), part.fileName == nil {
             content.add(try await text(of: part, TextReader(.plain)))
         } else if type != "text/css" {
@@ -99,12 +98,9 @@ extension DocumentParser {
 
     private func text(of part: MailPart, _ reader: some BlockReader) async throws -> MailContent {
         let content: [UInt8] = part.unwrappedContent
-        let isMarked: Bool = [[0xFF, 0xFE], [0xFE, 0xFF], [0xEF, 0xBB, 0xBF]].contains { content.starts(with: $0) }
-        var choice: Choice? = isMarked ? nil : part.encoding.map { Choice(encoding: $0.corrected(for: content)) }
-        if choice == nil { choice = try await encoding(of: content, isPage: part.type == "text/html") }
-        var text: MailContent = MailContent()
-        if let remark = try choice?.confirm() { text.remarks = [remark] }
-        _ = try await read(.bytes(content), choice?.encoding, reader) { blocks in
+        let encoding = TextEncoding(of: content, declared: part.encoding, isPage: reader is HTMLReader)
+        var text = MailContent(remarks: encoding.remark.map { [$0] } ?? [])
+        _ = try await read(.bytes(content), encoding, reader) { blocks in
             text.blocks += blocks
             blocks = []
         }
@@ -126,7 +122,7 @@ extension DocumentParser {
             let summary = try await parse(
                 path, name: ["message/rfc822": "mail.eml", "text/html": "page.html"][part.type] ?? name,
                 depth: depth + 1,
-                declared: part.type.hasPrefix("text/") ? part.encoding : nil
+                declared: part.type.hasPrefix("text/") ? part.encoding?.unlessDefault : nil
             ) { blocks in
                 // The headings of the attachment stand below its own.
                 for index in blocks.indices { blocks[index].level = blocks[index].level.map { $0 + 2 } }

@@ -29,22 +29,14 @@ struct DocumentParser: Sendable {
         async throws -> Summary
     {
         let head = try ByteSource.head(of: path)
-        // Tags are ASCII, so they tell this before the encoding is known.
-        let isPage: Bool = DocumentFormat(head: head, text: UTF8Repair.text(head), name: name) == .html
-        let choice: Choice? = try await encoding(of: head, isPage: isPage, declared: declared)
-        let text = try choice.map { choice throws(DocumentError) in
-            String(decoding: try TextDecoder(choice.encoding).decode(head), as: UTF8.self)
-        }
         let source = { () throws(DocumentError) in try ByteSource.file(path) }
         func readText(with reader: some BlockReader) async throws -> Summary {
-            let choice: Choice? = try await revised(choice, ofText: path, head: head, isPage: isPage)
-            let remark: String? = try choice?.confirm()
-            var summary: Summary = try await read(try source(), choice?.encoding, reader, take)
-            summary.remark = remark
-            return summary
+            let sample = try await TextEncoding.sample(of: try source())
+            let encoding = TextEncoding(of: sample, declared: declared, isPage: reader is HTMLReader)
+            return try await read(try source(), encoding, reader, take)
         }
         let files: [String] = head.starts(with: "PK".utf8) ? (try? ZipArchive(path))?.names ?? [] : []
-        switch DocumentFormat(head: head, text: text, name: name, files: files) {
+        switch DocumentFormat(head: head, name: name, files: files) {
         case .empty: return Summary(remark: "the file is empty")
         case .refused(let reason): throw DocumentError(.unreadable, reason)
         case .text: return try await readText(with: TextReader(.plain))
@@ -59,7 +51,7 @@ struct DocumentParser: Sendable {
             return summary
         case .openDocument: return try await readOpenDocument(path, take)
         case .richText:
-            return try await readOffice(path, take) { try RichText.html(try await whole(try source(), "file")) }
+            return try await readOffice(path, take) { RichText.html(try await whole(try source(), "file")) }
         case .book:
             return try await read(.bytes(try BookText.html(try ZipArchive(path))), .utf8, HTMLReader(), take)
         case .office:
@@ -84,16 +76,16 @@ struct DocumentParser: Sendable {
     }
 
     func read(
-        _ source: ByteSource, _ encoding: TextEncoding?, _ reader: some BlockReader, _ take: @escaping Take
+        _ source: ByteSource, _ encoding: TextEncoding, _ reader: some BlockReader, _ take: @escaping Take
     ) async throws -> Summary {
         var reader = reader
         return try await read(source, encoding, &reader, take)
     }
 
     private func read(
-        _ source: ByteSource, _ encoding: TextEncoding?, _ reader: inout some BlockReader, _ take: @escaping Take
+        _ source: ByteSource, _ encoding: TextEncoding, _ reader: inout some BlockReader, _ take: @escaping Take
     ) async throws -> Summary {
-        let decoder = try TextDecoder(encoding ?? .utf8)
+        let decoder = try TextDecoder(encoding)
         var blocks: [Block] = []
         while let piece = try await source.next() {
             try Task.checkCancellation()
@@ -106,7 +98,7 @@ struct DocumentParser: Sendable {
         reader.read(decoder.decode([], isLast: true), into: &blocks)
         reader.finish(into: &blocks)
         if !blocks.isEmpty { try await take(&blocks) }
-        return Summary(title: reader.title)
+        return Summary(title: reader.title, remark: encoding.remark)
     }
 
     /// LibreOffice reads what is missing in the HTML, such as a text that is part of a drawing.

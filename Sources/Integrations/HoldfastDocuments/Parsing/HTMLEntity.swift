@@ -7,7 +7,7 @@ enum HTMLEntity {
         let isHex = name.dropFirst().first.map { $0 == "x" || $0 == "X" } ?? false
         guard let number = UInt32(name.dropFirst(isHex ? 2 : 1), radix: isHex ? 16 : 10) else { return nil }
         // Old pages number the characters of Windows-1252.
-        if (0x80..<0xA0).contains(number) { return UTF8Repair.text([UInt8(number)]) }
+        if (0x80..<0xA0).contains(number) { return TextEncoding.western.text([UInt8(number)]) }
         return Unicode.Scalar(number).map { String(Character($0)) } ?? "\u{FFFD}"
     }
 

@@ -1,5 +1,8 @@
 /// Reads the text of a web page: its title, headings, paragraphs, list items and rows of tables. Scripts, styles and
 /// menus (`nav`) are left out.
+///
+/// Debian 12 has no library that can do this. libxml2 2.9 shows Word's `<![if …]>` as text, and forgets `<s>` at the
+/// next `<p>`. Gumbo needs gigabytes for a few thousand `<font>` tags that are not closed.
 struct HTMLReader: BlockReader {
     private enum State: Equatable {
         case text

@@ -76,22 +76,18 @@ struct HTMLWriter {
     }
 
     /// Adds to the open paragraph; text between paragraphs is none.
-    mutating func add(_ markup: some Sequence<UInt8>) {
+    mutating func add(_ markup: String) {
         if element == nil { return }
         let last: Int = flows.count - 1
         if flows[last].isRaised != look.isRaised { flows[last].paragraph += (look.isRaised ? "<sup>" : "</sup>").utf8 }
         let isStruck: Bool = look.isStruck || look.isStruckTwice
         if flows[last].isStruck != isStruck { flows[last].paragraph += (isStruck ? "<s>" : "</s>").utf8 }
         (flows[last].isRaised, flows[last].isStruck) = (look.isRaised, isStruck)
-        flows[last].paragraph += markup
+        flows[last].paragraph += markup.utf8
     }
 
-    mutating func add(_ markup: String) { add(markup.utf8) }
-
-    /// Adds a text of an XML file as its font shows it.
-    mutating func add(text: some Sequence<UInt8>) {
-        if let font = look.font { add(font.shown(markup: text)) } else { add(text) }
-    }
+    /// Adds plain text as its font shows it.
+    mutating func add(text: String) { add(Self.escaped(look.font?.shown(text) ?? text)) }
 
     /// Lets the cell that has just begun cover several columns.
     mutating func widenCell(to columns: Int) {
@@ -106,6 +102,7 @@ struct HTMLWriter {
     static func heading(_ level: Int) -> String { "h\(min(max(level, 1), 6))" }
 
     static func escaped(_ text: String) -> String {
-        text.replacing("&", with: "&amp;").replacing("<", with: "&lt;")
+        guard text.utf8.contains(where: "&<".utf8.contains) else { return text }
+        return text.unicodeScalars.map { $0 == "&" ? "&amp;" : $0 == "<" ? "&lt;" : String($0) }.joined()
     }
 }

@@ -1,6 +1,9 @@
 import Foundation
 
 /// A mail, or a part of one: headers and a body (RFC 5322, RFC 2045).
+///
+/// GMime 3.2 is not used, because it loses text: the rest of a subject behind a padded word, the signs that Outlook
+/// adds to Latin-1 and to Japanese, and the mails behind a sentence that begins with "From".
 struct MailPart {
     /// In their order; names in lower case, continued lines joined.
     private var headers: [(name: String, value: String)]
@@ -13,16 +16,12 @@ struct MailPart {
         let head: ArraySlice<UInt8> = bytes[..<body.startIndex]
         guard Self.isRaw(head) else { return }
         // Old programs write headers in the charset of the text, without saying so.
-        let first: String? =
+        let first =
             type.hasPrefix("multipart/")
-            ? UTF8Repair.text(body.prefix(4096)).firstMatch(of: /(?i)charset="?([\w.:-]+)/).map { String($0.1) } : nil
-        guard case .named(let name)? = encoding ?? first.map({ TextEncoding(declared: $0) }),
-            !name.uppercased().hasPrefix("UTF"),
-            let decoder = try? TextDecoder(.named(name))
-        else { return }
-        let lines: [[UInt8]] = head.split(separator: 0x0A).map {
-            Self.isRaw($0) ? decoder.decode(Array($0), isLast: true) : Array($0)
-        }
+            ? String(decoding: body.prefix(4096), as: UTF8.self).firstMatch(of: /(?i)charset="?([\w.:-]+)/)?.1 : nil
+        let declared = encoding ?? first.flatMap { TextEncoding(declared: $0) }
+        guard let declared, !declared.name.uppercased().hasPrefix("UTF") else { return }
+        let lines = head.split(separator: 0x0A).map { Self.isRaw($0) ? Array(declared.text($0).utf8) : Array($0) }
         headers = Self.split(ArraySlice(lines.joined(separator: [0x0A]))).headers
     }
 
@@ -38,7 +37,7 @@ struct MailPart {
         while !rest.isEmpty {
             let line = rest.prefix { $0 != 0x0A }
             rest = rest[line.endIndex...].dropFirst()
-            let text = UTF8Repair.text(line.last == 0x0D ? line.dropLast() : line)
+            let text = TextEncoding.utf8.text(line.last == 0x0D ? line.dropLast() : line)
             if text.isEmpty { break }
             if text.first?.isWhitespace == true, let last = headers.indices.last {
                 headers[last].value += (headers[last].value.isEmpty ? "" : " ") + text.trimmed
@@ -78,15 +77,20 @@ struct MailPart {
 
     /// Nil if the mail names no encoding that is known here.
     var encoding: TextEncoding? {
-        let named = parameter("charset", of: "content-type").map { TextEncoding(declared: $0) }
-        return named?.isKnown == true ? named : nil
+        parameter("charset", of: "content-type").flatMap { TextEncoding(declared: $0) }
     }
 
     /// The body without its transfer encoding.
     var content: [UInt8] {
         switch headers.first(where: { $0.name == "content-transfer-encoding" })?.value.lowercased() {
         case "base64":
-            return MailBase64.decoded(body)
+            // A mailing list may have added its footer, or the text is not encoded at all.
+            let lines = body.split(separator: 0x0A).prefix { line in
+                let signs = line.drop { $0 <= 0x20 }.reversed().drop { $0 <= 0x20 }
+                return signs.count { !$0.isBase64Digit && $0 != UInt8(ascii: "=") } * 16 <= signs.count
+            }
+            let bytes = Self.base64(lines.joined())
+            return bytes.isEmpty ? Array(body) : bytes
         case "quoted-printable": return Self.unquoted(body, underscoreIsSpace: false)
         default: return Array(body)
         }
@@ -147,11 +151,8 @@ struct MailPart {
 
     private static func text(_ bytes: [UInt8], in charset: String) -> String {
         // Scripts label UTF-8 as Latin-1 by default, but programs that say 1252 mean it.
-        if charset.hasSuffix("1252") { return UTF8Repair.western(bytes) }
-        guard !charset.isEmpty, let decoder = try? TextDecoder(TextEncoding(declared: charset)) else {
-            return UTF8Repair.text(bytes)
-        }
-        return String(decoding: decoder.decode(bytes, isLast: true), as: UTF8.self)
+        if charset.hasSuffix("1252") { return TextEncoding.western.text(bytes) }
+        return TextEncoding(of: bytes, declared: TextEncoding(declared: charset)).text(bytes)
     }
 
     private static func decodingWords(of text: String) -> String {
@@ -171,10 +172,20 @@ struct MailPart {
             let coded: ArraySlice<UInt8> = ArraySlice(match.output.3.utf8)
             bytes +=
                 match.output.2.lowercased() == "b"
-                ? MailBase64.decoded(coded.filter { $0 != 0x20 }[...]) : unquoted(coded, underscoreIsSpace: true)
+                ? base64(coded) : unquoted(coded, underscoreIsSpace: true)
             end = match.range.upperBound
         }
         return decoded + Self.text(bytes, in: charset) + text[end...]
+    }
+
+    /// Foundation wants one padded piece, but mails have several, or no padding.
+    private static func base64(_ coded: some Sequence<UInt8>) -> [UInt8] {
+        coded.split(separator: UInt8(ascii: "=")).flatMap { piece in
+            var digits = Data(piece.filter(\.isBase64Digit))
+            // One digit is less than a byte.
+            if digits.count % 4 == 1 { digits.removeLast() }
+            return Data(base64Encoded: digits + repeatElement(UInt8(ascii: "="), count: -digits.count & 3)) ?? Data()
+        }
     }
 
     private static func unquoted(_ bytes: ArraySlice<UInt8>, underscoreIsSpace: Bool) -> [UInt8] {
@@ -202,4 +213,8 @@ struct MailPart {
         }
         return text
     }
+}
+
+extension UInt8 {
+    fileprivate var isBase64Digit: Bool { isASCIIWord || self == UInt8(ascii: "+") || self == UInt8(ascii: "/") }
 }

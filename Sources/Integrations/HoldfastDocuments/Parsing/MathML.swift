@@ -8,23 +8,23 @@ enum MathML {
         var children: Int = 0
     }
 
-    /// - Returns: the equation with XML's entities; nothing if the content is no equation, but a chart or a table.
-    static func line(_ content: [UInt8]) throws(DocumentError) -> [UInt8] {
-        var markup: XMLMarkup = try XMLMarkup(content)
+    /// - Returns: nothing if the content is no equation, but a chart or a table.
+    static func line(_ content: [UInt8]) throws(DocumentError) -> String {
+        let markup = XMLMarkup(content)
         var open: [Element] = []
-        var line: [UInt8] = []
-        while let part = markup.next() {
+        var line = ""
+        while let part = try markup.next() {
             switch part {
-            case .start(let tag) where open.isEmpty && tag.name != "math": return []
+            case .start(let tag) where open.isEmpty && tag.name != "math": return ""
             // The same equation in another notation.
-            case .start(let tag) where tag.name.hasPrefix("annotation"): markup.skip(tag.name)
+            case .start(let tag) where tag.name.hasPrefix("annotation"): try markup.skip()
             case .start(let tag):
                 let outer: (String, String) = open.last.map { signs(in: $0) } ?? ("", "")
                 let own: (String, String) = tag.name == "msqrt" ? ("√(", ")") : ("", "")
                 if !open.isEmpty { open[open.count - 1].children += 1 }
-                line += (outer.0 + own.0).utf8
+                line += outer.0 + own.0
                 open.append(Element(name: tag.name, hasBar: tag["linethickness"] != "0", closing: own.1 + outer.1))
-            case .end: line += (open.popLast()?.closing ?? "").utf8
+            case .end: line += open.popLast()?.closing ?? ""
             case .text(let text):
                 if let name = open.last?.name, ["mi", "mn", "mo", "ms", "mtext"].contains(name) { line += text }
             }

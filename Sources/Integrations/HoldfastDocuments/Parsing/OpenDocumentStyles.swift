@@ -12,7 +12,8 @@ struct OpenDocumentStyles {
     /// Adds the styles of an XML file. Those of the content stand before its body.
     mutating func read(_ xml: [UInt8]) throws(DocumentError) {
         var name: String?
-        for part in try XMLMarkup(xml) {
+        let markup = XMLMarkup(xml)
+        while let part = try markup.next() {
             switch part {
             case .start(let tag) where tag.name == "body": return
             case .start(let tag) where tag.name == "style":

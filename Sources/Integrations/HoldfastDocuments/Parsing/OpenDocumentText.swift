@@ -33,16 +33,16 @@ enum OpenDocumentText {
     ///   - named: The styles that the author has named.
     ///   - object: The content of an embedded object, by the name of its folder.
     static func html(_ content: [UInt8], named: [UInt8] = [], object: (String) throws -> [UInt8]) throws -> [UInt8] {
-        var markup = try XMLMarkup(content)
+        let markup = XMLMarkup(content)
         var writer = HTMLWriter()
         var styles: OpenDocumentStyles = OpenDocumentStyles()
         for xml in [named, content] { try styles.read(xml) }
         var outer: [HTMLWriter.Look] = []
         var objects: Set<String> = []
-        while let part = markup.next() {
+        while let part = try markup.next() {
             switch part {
             case .text(let text): writer.add(text: text)
-            case .start(let tag) where hidden.contains(tag.name): markup.skip(tag.name)
+            case .start(let tag) where hidden.contains(tag.name): try markup.skip()
             case .start(let tag) where styled.contains(tag.name):
                 outer.append(writer.look)
                 if tag.name != "span" { writer.look = HTMLWriter.Look() }
@@ -53,7 +53,7 @@ enum OpenDocumentText {
                 writer.look = outer.popLast() ?? HTMLWriter.Look()
             case .start(let tag) where tag.name == "object":
                 guard let folder = tag["href"], objects.insert(folder).inserted else { continue }
-                writer.add(try MathML.line(try object(folder)))
+                writer.add(HTMLWriter.escaped(try MathML.line(try object(folder))))
             case .start(let tag): begin(tag, &writer)
             case .end(let name): end(name, &writer)
             }

@@ -5,7 +5,6 @@ import HoldfastRuntime
 /// The programs that read what is no text: each does so better than we could.
 struct ReadingPrograms: Sendable {
     var libreOffice: String = "soffice"
-    var detector: String = "uchardet"
     /// LibreOffice hangs on some files.
     var conversionLimit: Duration = .seconds(600)
 
@@ -89,20 +88,6 @@ struct ReadingPrograms: Sendable {
             throw DocumentError(.storage, "no temporary directory: \(String(cString: strerror(errno)))")
         }
         return folder
-    }
-
-    /// What uchardet recognises; nil if it is not installed, or does not know either.
-    func encoding(of bytes: [UInt8]) async throws -> TextEncoding? {
-        var command = Command(detector)
-        (command.input, command.output, command.error) = (.pipe, .pipe, .null)
-        guard let child = try? await ChildProcess.start(command), let input = child.input, let output = child.output
-        else { return nil }
-        async let answer = output.readAll()
-        try? await input.write(bytes)
-        input.close()
-        let name = String(decoding: try await answer, as: UTF8.self).trimmed
-        _ = await child.wait()
-        return name.isEmpty || name.lowercased() == "unknown" ? nil : TextEncoding(guessed: name)
     }
 
     private func run<Value: Sendable>(

@@ -51,9 +51,7 @@ struct RichText {
     private var group = Group()
     private var writer = HTMLWriter()
 
-    private var standard = TextEncoding.utf8
-    /// Whether the file declares UTF-8.
-    private var isUTF8: Bool = false
+    private var standard = TextEncoding.western
     private var fonts: [Int: TextEncoding] = [:]
     private var symbolFonts: [Int: SymbolFont] = [:]
     /// The name of a font, or the instruction of a field that has shown no result yet.
@@ -71,40 +69,40 @@ struct RichText {
     /// How many characters to leave out, because `\u` has said what they mean.
     private var left = 0
 
-    static func html(_ rtf: [UInt8]) throws(DocumentError) -> [UInt8] {
+    static func html(_ rtf: [UInt8]) -> [UInt8] {
         var text = RichText(rtf: rtf)
-        try text.read()
+        text.read()
         return text.writer.html
     }
 
     private init(rtf: [UInt8]) { self.rtf = rtf }
 
-    private mutating func read() throws(DocumentError) {
+    private mutating func read() {
         while place < rtf.count {
             let byte = rtf[place]
             place += 1
             switch byte {
             case UInt8(ascii: "{"):
-                try flush()
+                flush()
                 groups.append(group)
                 (group.isAside, group.isOptional, group.isField) = (false, false, false)
             case UInt8(ascii: "}"):
-                try flush()
+                flush()
                 left = 0
                 if group.isField { endField() }
                 if group.isAside { writer.endAside() }
                 group = groups.popLast() ?? Group()
-            case UInt8(ascii: "\\"): try readControl()
+            case UInt8(ascii: "\\"): readControl()
             case 0x0A, 0x0D: break
             default: add(byte)
             }
         }
-        try flush()
+        flush()
     }
 
-    private mutating func readControl() throws(DocumentError) {
+    private mutating func readControl() {
         guard place < rtf.count else { return }
-        guard rtf[place].isASCIILetter else { return try readSymbol() }
+        guard rtf[place].isASCIILetter else { return readSymbol() }
         let start = place
         while place < rtf.count, rtf[place].isASCIILetter { place += 1 }
         let word = String(decoding: rtf[start..<place], as: UTF8.self)
@@ -113,12 +111,12 @@ struct RichText {
         while place < rtf.count, (0x30...0x39).contains(rtf[place]) { place += 1 }
         let number = Int(String(decoding: rtf[digits..<place], as: UTF8.self))
         if place < rtf.count, rtf[place] == 0x20 { place += 1 }
-        if word == "u", let number { return try addCharacter(UInt32(truncatingIfNeeded: number & 0xFFFF)) }
-        try flush()
+        if word == "u", let number { return addCharacter(UInt32(truncatingIfNeeded: number & 0xFFFF)) }
+        flush()
         obey(word, number)
     }
 
-    private mutating func readSymbol() throws(DocumentError) {
+    private mutating func readSymbol() {
         let symbol = rtf[place]
         place += 1
         switch symbol {
@@ -132,7 +130,7 @@ struct RichText {
         // A place where a word may be divided.
         case UInt8(ascii: "-"): break
         case 0x0A, 0x0D:
-            try flush()
+            flush()
             endParagraph()
         default: add(symbol)
         }
@@ -161,8 +159,8 @@ struct RichText {
         add(markup: font.markup(number))
     }
 
-    private mutating func addCharacter(_ number: UInt32) throws(DocumentError) {
-        try flush()
+    private mutating func addCharacter(_ number: UInt32) {
+        flush()
         left = group.substitutes
         if (0xD800..<0xDC00).contains(number) {
             half = number
@@ -176,14 +174,12 @@ struct RichText {
     }
 
     /// Adds the bytes that were collected.
-    private mutating func flush() throws(DocumentError) {
+    private mutating func flush() {
         if bytes.isEmpty { return }
         defer { bytes = [] }
         if let font = symbolFonts[group.font] { return add(markup: bytes.map { font.markup(UInt32($0)) }.joined()) }
-        let encoding: TextEncoding = fonts[group.font] ?? standard
-        // A run is short, so it can be valid UTF-8 by chance.
-        if encoding == .utf8, !isUTF8 { return add(UTF8Repair.western(bytes)) }
-        add(String(decoding: try TextDecoder(encoding).decode(bytes, isLast: true), as: UTF8.self))
+        let encoding = fonts[group.font] ?? standard
+        add((standard == .utf8 && encoding == .western ? .utf8 : encoding).text(bytes))
     }
 
     private var isVisible: Bool { !group.isHidden && !group.isInvisible }
@@ -253,8 +249,8 @@ struct RichText {
 
     private mutating func readFont(_ word: String, _ number: Int?) {
         switch (word, number) {
-        case ("ansicpg", let page?): (standard, isUTF8) = (Self.known(page: page), page == 65001)
-        case ("cpg", let page?): fonts[group.font] = Self.known(page: page)
+        case ("ansicpg", let page?): standard = Self.known("CP\(page)")
+        case ("cpg", let page?): fonts[group.font] = Self.known("CP\(page)")
         case ("mac", _): standard = Self.known("MACINTOSH")
         case ("pc", _): standard = Self.known("CP437")
         case ("pca", _): standard = Self.known("CP850")
@@ -266,12 +262,7 @@ struct RichText {
         }
     }
 
-    private static func known(page: Int) -> TextEncoding { known(page == 10000 ? "MACINTOSH" : "CP\(page)") }
-
-    private static func known(_ name: String) -> TextEncoding {
-        let encoding = TextEncoding(declared: name)
-        return encoding.isKnown ? encoding : .utf8
-    }
+    private static func known(_ name: String) -> TextEncoding { TextEncoding(declared: name) ?? .western }
 
     private mutating func endParagraph() {
         if group.isHidden { return }

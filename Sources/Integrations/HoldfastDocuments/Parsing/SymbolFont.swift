@@ -50,10 +50,4 @@ enum SymbolFont {
     func shown(_ plain: String) -> String {
         plain.unicodeScalars.map { $0.value >> 8 == 0 || $0.value >> 8 == 0xF0 ? text($0.value) : String($0) }.joined()
     }
-
-    /// The same for a text with XML's entities.
-    func shown(markup: some Sequence<UInt8>) -> String {
-        let written: String = String(decoding: Array(markup), as: UTF8.self)
-        return HTMLWriter.escaped(shown(written.replacing(/&(#?\w+);/) { HTMLEntity.text(String($0.1)) ?? "" }))
-    }
 }

@@ -39,14 +39,13 @@ struct WordText {
         if let styles = try parts["styles"].flatMap(archive.content) { try text.readStyles(styles) }
         for kind in ["footnote", "endnote"] {
             guard let notes = try parts[kind + "s"].flatMap(archive.content) else { continue }
-            var markup = try XMLMarkup(notes)
-            while let part = markup.next() {
-                guard case .start(let tag) = part, tag.name == kind, let id = tag["id"] else { continue }
-                text.notes[kind + id] = text.body(&markup, until: kind)
+            let markup = XMLMarkup(notes)
+            while let tag = try markup.next(kind) {
+                guard let id = tag["id"] else { continue }
+                text.notes[kind + id] = try text.body(markup, until: kind)
             }
         }
-        var markup = try XMLMarkup(content)
-        return text.body(&markup, until: "document")
+        return try text.body(XMLMarkup(content), until: "document")
     }
 
     /// Whether a report generator has inserted files of other formats, which only Word turns into paragraphs.
@@ -58,7 +57,8 @@ struct WordText {
     private static func targets(_ archive: ZipArchive, _ path: String, _ folder: String) throws -> [String: String] {
         guard let relations = try archive.content(of: path) else { return [:] }
         var targets: [String: String] = [:]
-        for case .start(let tag) in try XMLMarkup(relations) {
+        let markup = XMLMarkup(relations)
+        while let tag = try markup.next("Relationship") {
             guard let kind = tag["Type"]?.split(separator: "/").last, let target = tag["Target"] else { continue }
             targets[String(kind)] = target.hasPrefix("/") ? String(target.dropFirst()) : folder + target
         }
@@ -67,7 +67,8 @@ struct WordText {
 
     private mutating func readStyles(_ xml: [UInt8]) throws(DocumentError) {
         var (id, style) = ("", Style())
-        for part in try XMLMarkup(xml) {
+        let markup = XMLMarkup(xml)
+        while let part = try markup.next() {
             switch part {
             case .start(let tag):
                 let value = tag["val"] ?? ""
@@ -114,19 +115,19 @@ struct WordText {
     /// Levels count from 0; 9 is body text.
     private static func level(_ value: String) -> Int? { Int(value).flatMap { $0 < 9 ? $0 + 1 : nil } }
 
-    private func body(_ markup: inout XMLMarkup, until end: String) -> [UInt8] {
+    private func body(_ markup: XMLMarkup, until end: String) throws(DocumentError) -> [UInt8] {
         var writer = HTMLWriter()
         var equation: WordEquation = WordEquation()
         var isText = false
-        while let part = markup.next() {
+        while let part = try markup.next() {
             switch part {
-            case .text(let text): if isText { writer.add(text: equation.opening().utf8 + text) }
+            case .text(let text): if isText { writer.add(text: equation.opening() + text) }
             case .end(end): return writer.html
             case .end("t"): isText = false
             case .end(let name):
                 if case let signs = equation.end(name), !signs.isEmpty { writer.add(signs) }
                 self.end(name, &writer)
-            case .start(let tag) where Self.hidden.contains(tag.name): markup.skip(tag.name)
+            case .start(let tag) where Self.hidden.contains(tag.name): try markup.skip()
             case .start(let tag):
                 isText = tag.name == "t"
                 equation.begin(tag)

@@ -1,115 +1,100 @@
-/// The tags and texts of an XML file, in order. Names are without their prefixes, which programs choose differently.
-struct XMLMarkup: Sequence, IteratorProtocol {
+import CFileFormats
+import Glibc
+
+/// The tags and texts of an XML file in order, read by Expat. Names are without their prefixes, which programs choose
+/// differently.
+final class XMLMarkup {
     struct Tag {
         let name: String
-        fileprivate let attributes: ArraySlice<UInt8>
+        fileprivate var attributes: [(name: String, value: String)] = []
 
-        /// The value of an attribute, as it is written.
-        subscript(_ name: String) -> String? {
-            var rest = attributes
-            while let equals = rest.firstIndex(of: UInt8(ascii: "=")) {
-                let key = rest[..<equals].split(whereSeparator: { $0 <= 0x20 || $0 == UInt8(ascii: ":") }).last
-                let value = rest[(equals + 1)...].drop { $0 <= 0x20 }
-                guard let quote = value.first, let end = value.dropFirst().firstIndex(of: quote) else { return nil }
-                if let key, key.elementsEqual(name.utf8) {
-                    return String(decoding: value.dropFirst()[..<end], as: UTF8.self)
-                }
-                rest = rest[(end + 1)...]
-            }
-            return nil
-        }
+        subscript(_ name: String) -> String? { attributes.first { $0.name == name }?.value }
     }
 
     enum Part {
         /// An element without content also has an `end`.
         case start(Tag)
         case end(String)
-        /// Still with entities such as `&amp;`.
-        case text(ArraySlice<UInt8>)
+        /// A text may come in several parts.
+        case text(String)
     }
 
-    private let xml: [UInt8]
-    private var place = 0
-    private var emptyElement: String?
+    private static let deepest = 1000
+    /// Expat pauses after so many parts, so that those of a large file are never in memory together.
+    private static let batchSize = 256
 
-    init(_ bytes: [UInt8]) throws(DocumentError) {
-        // Nearly all programs write UTF-8.
-        xml =
-            bytes.starts(with: [0xFE, 0xFF]) || bytes.starts(with: [0xFF, 0xFE])
-            ? try TextDecoder(TextEncoding(markOf: bytes) ?? .utf8).decode(bytes, isLast: true) : bytes
-    }
+    private let parser = XML_ParserCreate("UTF-8")
+    private var status = XML_STATUS_OK
+    private var parts: ArraySlice<Part> = []
+    private var depth = 0
 
-    mutating func next() -> Part? {
-        if let name = emptyElement {
-            emptyElement = nil
-            return .end(name)
+    init(_ xml: [UInt8]) {
+        XML_SetUserData(parser, Unmanaged.passUnretained(self).toOpaque())
+        XML_SetStartElementHandler(parser) { markup, name, attributes in
+            var tag = Tag(name: localName(name))
+            var pair = attributes
+            while let key = pair?[0], let value = pair?[1] {
+                tag.attributes.append((localName(key), String(cString: value)))
+                pair = pair?.advanced(by: 2)
+            }
+            owner(markup).add(.start(tag), depthChange: 1)
         }
-        while place < xml.count {
-            guard xml[place] == UInt8(ascii: "<") else {
-                let end = xml[place...].firstIndex(of: UInt8(ascii: "<")) ?? xml.count
-                defer { place = end }
-                return .text(xml[place..<end])
-            }
-            if follows("<![CDATA[") {
-                let start = place + 9
-                let end = skip(to: "]]>")
-                let text = xml[start..<Swift.max(start, end - 3)]
-                return .text(Array(HTMLWriter.escaped(String(decoding: text, as: UTF8.self)).utf8)[...])
-            }
-            if follows("<!--") {
-                _ = skip(to: "-->")
-            } else if follows("<!") || follows("<?") {
-                _ = skip(to: ">")
-            } else {
-                return tag()
-            }
+        XML_SetEndElementHandler(parser) { owner($0).add(.end(localName($1)), depthChange: -1) }
+        XML_SetCharacterDataHandler(parser) {
+            owner($0).add(.text(String(decoding: UnsafeRawBufferPointer(start: $1, count: Int($2)), as: UTF8.self)))
+        }
+        // No office program declares entities, and with them a small file could name other files or fill the memory.
+        XML_SetEntityDeclHandler(parser) { markup, _, _, _, _, _, _, _, _ in XML_StopParser(owner(markup).parser, 0) }
+        if xml.isEmpty { return }
+        status = xml.withUnsafeBytes {
+            XML_Parse(parser, $0.bindMemory(to: CChar.self).baseAddress, Int32($0.count), 1)
+        }
+    }
+
+    deinit { XML_ParserFree(parser) }
+
+    /// - Throws: ``DocumentError`` with `unreadable`.
+    func next() throws(DocumentError) -> Part? {
+        if parts.isEmpty, status == XML_STATUS_SUSPENDED {
+            parts = []
+            status = XML_ResumeParser(parser)
+        }
+        guard status == XML_STATUS_ERROR else { return parts.popFirst() }
+        let code = XML_GetErrorCode(parser)
+        let reason =
+            code == XML_ERROR_ABORTED
+            ? "it declares entities, or is nested deeper than \(Self.deepest)" : String(cString: XML_ErrorString(code))
+        throw DocumentError(
+            .unreadable, "its XML cannot be read at line \(XML_GetCurrentLineNumber(parser)): \(reason)")
+    }
+
+    /// The next start tag with this name.
+    func next(_ name: String) throws(DocumentError) -> Tag? {
+        while let part = try next() {
+            if case .start(let tag) = part, tag.name == name { return tag }
         }
         return nil
     }
 
-    /// Leaves out the rest of an element whose start was the last part.
-    mutating func skip(_ name: String) {
-        var depth = 1
-        while depth > 0, let part = next() {
-            switch part {
-            case .start(let tag) where tag.name == name: depth += 1
-            case .end(name): depth -= 1
-            default: break
-            }
+    /// Leaves out the rest of the element whose start was the last part.
+    func skip() throws(DocumentError) {
+        var open = 1
+        while open > 0, let part = try next() {
+            if case .start = part { open += 1 }
+            if case .end = part { open -= 1 }
         }
     }
 
-    private mutating func tag() -> Part {
-        var end = place + 1
-        var quote: UInt8?
-        while end < xml.count, quote != nil || xml[end] != UInt8(ascii: ">") {
-            if let open = quote {
-                if xml[end] == open { quote = nil }
-            } else if xml[end] == UInt8(ascii: "\"") || xml[end] == UInt8(ascii: "'") {
-                quote = xml[end]
-            }
-            end += 1
-        }
-        var tag = xml[place + 1..<end]
-        place = Swift.min(end + 1, xml.count)
-        let isEnd = tag.first == UInt8(ascii: "/")
-        if isEnd { tag = tag.dropFirst() }
-        let isEmpty = tag.last == UInt8(ascii: "/")
-        if isEmpty { tag = tag.dropLast() }
-        let full = tag.prefix { $0 > 0x20 }
-        let local = full.split(separator: UInt8(ascii: ":")).last ?? full
-        let name = String(decoding: local, as: UTF8.self)
-        if isEnd { return .end(name) }
-        if isEmpty { emptyElement = name }
-        return .start(Tag(name: name, attributes: tag[full.endIndex...]))
+    private func add(_ part: Part, depthChange: Int = 0) {
+        parts.append(part)
+        depth += depthChange
+        if depth > Self.deepest { XML_StopParser(parser, 0) }
+        if parts.count == Self.batchSize { XML_StopParser(parser, 1) }
     }
+}
 
-    private func follows(_ text: StaticString) -> Bool {
-        xml[place...].starts(with: UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
-    }
+private func owner(_ userData: UnsafeMutableRawPointer?) -> XMLMarkup { unsafeBitCast(userData, to: XMLMarkup.self) }
 
-    private mutating func skip(to end: String) -> Int {
-        place = xml[place...].firstRange(of: Array(end.utf8))?.upperBound ?? xml.count
-        return place
-    }
+private func localName(_ name: UnsafePointer<CChar>?) -> String {
+    name.map { String(cString: strrchr($0, Int32(UInt8(ascii: ":"))).map { UnsafePointer($0 + 1) } ?? $0) } ?? ""
 }
