@@ -28,20 +28,4 @@ static inline int64_t hf_inflate(const uint8_t *input, size_t length, uint8_t *o
     }
 }
 
-// The same without the header and the checksum (RFC 1951), as in ZIP archives.
-static inline int64_t hf_inflate_raw(const uint8_t *input, size_t length, uint8_t *output, size_t capacity) {
-    z_stream stream = {0};
-    if (length > UINT32_MAX || capacity > UINT32_MAX || inflateInit2(&stream, -MAX_WBITS) != Z_OK) {
-        return HF_ZLIB_BROKEN;
-    }
-    stream.next_in = (uint8_t *)input;
-    stream.avail_in = (uInt)length;
-    stream.next_out = output;
-    stream.avail_out = (uInt)capacity;
-    int outcome = inflate(&stream, Z_FINISH);
-    int64_t written = (int64_t)stream.total_out;
-    inflateEnd(&stream);
-    return outcome == Z_STREAM_END ? written : stream.avail_out == 0 ? HF_ZLIB_FULL : HF_ZLIB_BROKEN;
-}
-
 #endif
