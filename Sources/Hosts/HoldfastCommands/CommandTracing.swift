@@ -33,7 +33,7 @@ enum CommandTracing {
         try await withCleanUp {
             await sending.end()
             await client.close()
-        } _: {
+        } after: {
             try await body()
         }
     }

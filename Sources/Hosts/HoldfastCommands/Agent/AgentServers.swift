@@ -6,6 +6,7 @@ import HoldfastHTTP
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
+import HoldfastRuntime
 
 extension ConnectionOptions {
     /// Runs `body` with what agents of the command line need.
@@ -31,7 +32,7 @@ extension AgentHost {
         return try await withCleanUp {
             await http.close()
             await locks.close()
-        } _: {
+        } after: {
             try await body(
                 AgentHost(
                     store: store, keys: .configured(), locks: locks, http: http, who: "agent-\(getpid())",

@@ -5,6 +5,7 @@ import HoldfastJobs
 import HoldfastLocks
 import HoldfastMeasurement
 import HoldfastRedis
+import HoldfastRuntime
 
 struct BenchAgents: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

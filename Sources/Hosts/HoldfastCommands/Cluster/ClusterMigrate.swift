@@ -3,6 +3,7 @@ import HoldfastConnection
 import HoldfastJobs
 import HoldfastProcess
 import HoldfastRedis
+import HoldfastRuntime
 
 struct ClusterMigrate: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

@@ -3,6 +3,7 @@ import HoldfastConnection
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis
+import HoldfastRuntime
 
 struct CronRun: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -3,6 +3,7 @@ import HoldfastJobs
 import HoldfastLocks
 import HoldfastMetrics
 import HoldfastRedis
+import HoldfastRuntime
 
 /// The lock nodes and the store of `holdfast serve`.
 struct ServeServers {

@@ -1,6 +1,7 @@
 import HoldfastConnection
 import HoldfastJobs
 import HoldfastLocks
+import HoldfastRuntime
 
 extension ConnectionOptions {
     /// Runs `body` with handlers that connect to the lock nodes when a job first needs a mark. Most workers never do.

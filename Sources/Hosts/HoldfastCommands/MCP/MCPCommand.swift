@@ -4,6 +4,7 @@ import HoldfastLocks
 import HoldfastMCP
 import HoldfastProcess
 import HoldfastRedis
+import HoldfastRuntime
 
 struct MCPCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

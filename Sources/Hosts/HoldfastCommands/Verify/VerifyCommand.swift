@@ -5,6 +5,7 @@ import HoldfastHistory
 import HoldfastLocks
 import HoldfastProcess
 import HoldfastRedis
+import HoldfastRuntime
 
 struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
     static let configuration = CommandConfiguration(

@@ -2,6 +2,7 @@ import HoldfastChaos
 import HoldfastCluster
 import HoldfastLocks
 import HoldfastRedis
+import HoldfastRuntime
 import HoldfastTerminal
 
 /// Locks as the work of a search: each operation acquires a lock, keeps it, and releases it.
