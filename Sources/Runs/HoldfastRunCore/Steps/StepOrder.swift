@@ -147,7 +147,9 @@ package struct StepOrder: Sendable {
                 if case .returned = report, tool.effect != .pure { return .unknown("\(error)") }
                 return .failed("\(error)")
             }
-            if value.bytes.count <= Self.largestResult { return .succeeded(value) }
+            if value.mostBytes <= Self.largestResult || value.bytes.count <= Self.largestResult {
+                return .succeeded(value)
+            }
             return .unknown(
                 "its result has more than \(Self.largestResult >> 20) MiB and is not recorded: store it "
                     + "elsewhere, and return its name")
@@ -180,6 +182,18 @@ extension CallReport {
                 }
                 throw Failure(description: "a person refused the step: \(reason)")
             }
+        }
+    }
+}
+
+extension JSONValue {
+    /// A bound on the size of the text, which is far quicker than writing that. An escape has six bytes.
+    fileprivate var mostBytes: Int {
+        switch self {
+        case .string(let text): 6 * text.utf8.count + 2
+        case .array(let elements): elements.reduce(2) { $0 + $1.mostBytes + 1 }
+        case .object(let members): members.reduce(2) { $0 + 6 * $1.key.utf8.count + 4 + $1.value.mostBytes }
+        default: 32
         }
     }
 }

@@ -50,7 +50,8 @@ extension JSONValue {
     }
 
     private var shortened: JSONValue {
-        let whole: String = string ?? text
+        // So many elements are too long already, and begin in the same way.
+        let whole: String = string ?? array.map { JSONValue.array(Array($0.prefix(2001))).text } ?? text
         return whole.utf8.count <= 4000 ? self : .string(String(whole.unicodeScalars.prefix(2000)) + "…")
     }
 }
