@@ -1,5 +1,5 @@
-import HoldfastRuntime
 import COpenSSL
+import HoldfastRuntime
 
 /// Keys for AES-256-GCM. The last one encrypts, and all of them decrypt.
 ///
@@ -109,5 +109,4 @@ package final class KeyRing: Sendable {
         let bytes = [UInt8](hex: word) ?? Base64.decode(Array(word.utf8))
         return bytes?.count == Int(HF_KEY_BYTES) ? bytes : nil
     }
-
 }

@@ -1,5 +1,5 @@
-import HoldfastRuntime
 import COpenSSL
+import HoldfastRuntime
 
 /// SHA-256 (FIPS 180-4), by the system's libcrypto. Create a value to hash data that arrives in pieces.
 package struct SHA256: ~Copyable {

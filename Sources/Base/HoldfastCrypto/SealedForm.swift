@@ -27,5 +27,4 @@ package enum SealedForm: Sendable {
         let body: [UInt8] = Array(value[headerLength...])
         return self == .text ? Base64.decode(body) : body
     }
-
 }

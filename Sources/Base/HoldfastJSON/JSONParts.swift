@@ -1,4 +1,3 @@
-
 /// Finds the parts of a valid JSON text without decoding them. So the arguments of a call keep every digit that the
 /// producer wrote, and cost nothing.
 package enum JSONParts {

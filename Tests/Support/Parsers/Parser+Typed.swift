@@ -1,8 +1,8 @@
 import HoldfastAgents
 @testable import HoldfastCommands
+import HoldfastConnection
 @testable import HoldfastJobs
 @testable import HoldfastPrograms
-import HoldfastConnection
 import HoldfastRuntime
 import HoldfastValues
 

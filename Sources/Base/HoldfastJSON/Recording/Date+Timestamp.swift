@@ -1,5 +1,5 @@
-import HoldfastRuntime
 import FoundationEssentials
+import HoldfastRuntime
 
 extension Date {
     /// Reads a time with its zone, as Python and PostgreSQL write it: `2027-01-15 09:00:00.25+01`.

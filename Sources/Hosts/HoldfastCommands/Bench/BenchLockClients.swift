@@ -1,6 +1,5 @@
 import ArgumentParser
 import Foundation
-import HoldfastChaos
 import HoldfastConnection
 import HoldfastLocks
 import HoldfastMeasurement

@@ -1,6 +1,6 @@
-import HoldfastAgents
 import ArgumentParser
 import Foundation
+import HoldfastAgents
 import HoldfastJobs
 import HoldfastRuntime
 

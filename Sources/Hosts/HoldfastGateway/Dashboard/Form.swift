@@ -1,5 +1,5 @@
-import HoldfastResources
 import HTTPTypes
+import HoldfastResources
 
 /// The fields that a browser sent with a form.
 struct Form: Sendable {

@@ -158,5 +158,4 @@ extension String {
         guard let last else { return "" }
         return prefix(1).uppercased() + dropFirst() + (last.isPunctuation ? "" : ".")
     }
-
 }

@@ -65,5 +65,4 @@ enum EffectSchemas {
             "id": .anyText,
             "items": .list(of: .record("UndoItem", ["effect": effect, "action": .anyText, "reason": .anyText])),
         ])
-
 }

@@ -1,5 +1,5 @@
-import HoldfastResources
 import HTTPTypes
+import HoldfastResources
 
 /// Finds the endpoint for a request.
 struct EndpointTable: Sendable {

@@ -1,5 +1,5 @@
-import HoldfastRuntime
 import HoldfastAgents
+import HoldfastRuntime
 
 extension ListedRun {
     /// `end` is for a run that is over. `isBrief` leaves out the reason, which may name servers and paths.

@@ -156,5 +156,4 @@ struct HTTPTool: Sendable {
             throw .refused("an argument must not be '.' or '..' here")
         }
     }
-
 }

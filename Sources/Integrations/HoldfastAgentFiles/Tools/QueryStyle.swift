@@ -1,5 +1,5 @@
-import HoldfastResources
 import HoldfastAgents
+import HoldfastResources
 
 /// How a list or an object is written in a query. OpenAPI says so with `style` and `explode`.
 enum QueryStyle: String, Codable, Sendable {

@@ -1,5 +1,5 @@
-import HoldfastJSON
 import Foundation
+import HoldfastJSON
 
 extension JobPayload {
     /// The function's name.

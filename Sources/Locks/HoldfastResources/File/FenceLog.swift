@@ -1,5 +1,5 @@
-import HoldfastRuntime
 import HoldfastCrypto
+import HoldfastRuntime
 
 /// What the records beside a file say, and how they are written. A value: nothing here touches a disk.
 ///
@@ -128,5 +128,4 @@ struct FenceLog: Sendable {
     private static func check(_ bytes: ArraySlice<UInt8>) -> [UInt8] {
         Array(SHA256.hex(of: bytes).utf8.prefix(16))
     }
-
 }

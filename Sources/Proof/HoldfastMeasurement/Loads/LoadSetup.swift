@@ -1,5 +1,4 @@
 import HoldfastAgents
-import HoldfastChaos
 import HoldfastJobs
 import HoldfastLocks
 import HoldfastRedis

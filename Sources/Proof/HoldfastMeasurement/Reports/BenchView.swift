@@ -1,4 +1,3 @@
-import HoldfastChaos
 import HoldfastRuntime
 import HoldfastTerminal
 

@@ -1,5 +1,4 @@
 import Foundation
-import HoldfastChaos
 import HoldfastProcess
 import HoldfastRuntime
 

@@ -71,6 +71,5 @@ package struct Fields: Sendable {
 }
 
 extension JSONValue {
-
     package static func text(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
 }

@@ -1,7 +1,7 @@
-import HoldfastResources
 import HTTPTypes
 import HoldfastCrypto
 import HoldfastLocks
+import HoldfastResources
 import Hummingbird
 
 /// The form that revokes one holder's lock, after a confirmation.

@@ -1,6 +1,6 @@
-import HoldfastResources
 import HTTPTypes
 import HoldfastAgents
+import HoldfastResources
 import HoldfastValues
 
 /// Lets an operator answer all questions that one cause has raised, such as an outage or a bug.

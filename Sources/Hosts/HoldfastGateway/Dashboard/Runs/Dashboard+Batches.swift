@@ -1,6 +1,6 @@
-import HoldfastResources
 import HTTPTypes
 import HoldfastAgents
+import HoldfastResources
 import HoldfastRuntime
 import HoldfastValues
 
