@@ -24,8 +24,8 @@ ROOT: Path = Path(__file__).resolve().parents[2]
 PEERS: Path = ROOT / "Benchmarks/peers"
 RESULTS: Path = ROOT / ".build/bench-report"
 SUBJECTS: list[str] = [
-    "locks", "fairness", "jobs", "runs-one-server", "runs", "runs-delayed", "serving", "agents", "replicas", "python",
-    "transactions", "capacity",
+    "locks", "fairness", "jobs", "runs-one-server", "runs", "runs-delayed", "growth", "serving", "agents", "replicas",
+    "python", "transactions", "capacity",
 ]  # fmt: skip
 
 
@@ -102,6 +102,7 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
         "runs-one-server": (plain("runs-one-server", *runs, "--one-server"), rounds(f"{seconds:g} s")),
         "runs": (plain("runs", *runs), rounds(f"{seconds:g} s")),
         "runs-delayed": (plain("runs-delayed", *runs, "--delay", "1ms"), rounds(f"{seconds:g} s")),
+        "growth": (plain("growth", PEERS / "growth.sh", holdfast), "one round"),
         "serving": (plain("serving", *serving), "one round"),
         "agents": (agents, rounds(f"{options.steps} steps")),
         "replicas": (plain("replicas", *replicas), rounds(f"20,000 jobs or {options.steps} steps")),
