@@ -167,8 +167,8 @@ extension RunStore {
         return wasBehind
     }
 
-    /// Counts a change of a run, and now and then lets the index catch up. So the first list has little left to do, even
-    /// if nobody has looked for weeks. One call of the script covers more than so many changes.
+    /// Counts a change of a run, and now and then lets the index catch up. So the first list has little left to do,
+    /// even if nobody has looked for weeks. One call of the script covers more than so many changes.
     package func noteChangeForIndex() async {
         struct Changes { var count: Int = 0 }
         let isDue = client.storage.change(Changes()) { changes in
