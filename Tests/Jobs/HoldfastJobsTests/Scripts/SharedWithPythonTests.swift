@@ -87,12 +87,16 @@ import Testing
         }
     }
 
-    @Test func anIntegerThatIsTooLargeIsNamed() async throws {
+    @Test func aLongIntegerKeepsItsDigitsAndAnInfiniteNumberIsNamed() async throws {
         try await withRedis { redis in
             let queue = try redis.queue("q")
             let id = try await queue.enqueue("f")
-            let data = #"["f", null, [\#(String(repeating: "9", count: 700))], {}]"#
-            _ = try await redis.text("HSET", RedisArgument("rq:job:\(id)"), "data", RedisArgument(data))
+            let key = RedisArgument("rq:job:\(id)")
+            let arguments = "[\(String(repeating: "9", count: 700))]"
+            _ = try await redis.text("HSET", key, "data", RedisArgument(#"["f", null, \#(arguments), {}]"#))
+            let long = try #require(try await queue.fetch(id))
+            #expect(try long.payload().call().arguments == Array(arguments.utf8))
+            _ = try await redis.text("HSET", key, "data", #"["f", null, [1e999], {}]"#)
             let record = try #require(try await queue.fetch(id))
             let error = #expect(throws: JobsError.self) { try record.payload().call() }
             #expect(error?.message.contains("a number beyond 1.8e308") == true)
