@@ -14,7 +14,7 @@ from pathlib import Path
 
 NAMES: tuple[str, ...] = ("instructions", "allocations", "system calls")
 # The measured counts, with room for the timers that fire more often on a slower machine.
-BUDGETS: dict[str, tuple[int, ...]] = {"a lock cycle": (230_000, 45, 34), "a job": (180_000, 80, 2)}
+BUDGETS: dict[str, tuple[int, ...]] = {"a lock cycle": (200_000, 38, 34), "a job": (180_000, 80, 2)}
 
 
 def totals(command: list[str], unit: str, folder: Path) -> list[float]:

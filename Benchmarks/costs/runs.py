@@ -17,10 +17,10 @@ WORKS: tuple[str, ...] = ("a run", "a step", "a step under a lock")
 # For each of the works. They are the measured counts, with room for the timers that fire more often on a slower
 # machine.
 BUDGETS: dict[tuple[str, str], tuple[int, ...]] = {
-    ("redis", "instructions"): (1_850_000, 410_000, 720_000),
-    ("python", "instructions"): (1_200_000, 680_000, 820_000),
-    ("engine", "instructions"): (1_560_000, 1_130_000, 1_620_000),
-    ("engine", "allocations"): (560, 400, 610),
+    ("redis", "instructions"): (2_000_000, 400_000, 700_000),
+    ("python", "instructions"): (1_100_000, 640_000, 770_000),
+    ("engine", "instructions"): (1_500_000, 1_130_000, 1_620_000),
+    ("engine", "allocations"): (530, 400, 610),
 }
 REPEATS: int = 300
 HERE = Path(__file__).resolve().parent

@@ -67,11 +67,11 @@ def cost(store, work):
 
 
 @counts_timers
-def test_a_run_in_the_callers_process_takes_three_round_trips_and_one_for_each_step(own):
+def test_a_run_in_the_callers_process_takes_two_round_trips_and_one_for_each_step(own):
     client, store = own
     trips, commands, connections = cost(store, lambda: [steps.run(0, client=client) for _ in range(RUNS)])
-    assert (trips, connections) == (3, 0) and commands <= 54
-    assert cost(store, lambda: [steps.run(1, client=client) for _ in range(RUNS)])[0] == 4
+    assert (trips, connections) == (2, 0) and commands <= 60
+    assert cost(store, lambda: [steps.run(1, client=client) for _ in range(RUNS)])[0] == 3
 
 
 def test_a_run_in_the_callers_process_needs_no_new_connection_and_leaves_no_job(own):
@@ -84,6 +84,7 @@ def test_a_run_in_the_callers_process_needs_no_new_connection_and_leaves_no_job(
 @pytest.mark.parametrize(("options", "most_trips"), [({}, 4), ({"concurrency": 1}, 7)])
 def test_a_busy_worker_takes_few_round_trips_for_a_run(own, options, most_trips):
     """Runs that end together share commands, and the scheduler decides how many do. With one slot none can."""
+    # About 40 of the commands put the run into the index: while it is queued, and again after its end.
     client, store = own
 
     def are_over():
@@ -97,7 +98,7 @@ def test_a_busy_worker_takes_few_round_trips_for_a_run(own, options, most_trips)
     start = cost(store, lambda: handles.extend(steps.start(0, client=client) for _ in range(RUNS)))
     work = cost(store, lambda: asyncio.run(serve()))
     trips, commands, connections = (one + other for one, other in zip(start, work, strict=True))
-    assert trips <= most_trips and commands <= 100 and connections == 0
+    assert trips <= most_trips and commands <= 140 and connections == 0
     assert handles[-1].result(PATIENCE) == 0
 
 
