@@ -2,6 +2,7 @@
 
 import copy
 import dataclasses
+import json
 import re
 import sys
 from collections.abc import Callable
@@ -59,6 +60,15 @@ def test_rows_are_recorded_as_each_is_alone_and_come_back_exactly(hint: Any, row
     assert repr(data) == repr([one[0] for one, _ in alone])
     assert shape.get("items", [shape.get("each")] * COUNT) == [one.get("each") for _, one in alone]
     assert repr(replay(data, shape, list[hint])) == repr(rows)
+    stored = json.loads(json.dumps(record(rows, list[hint], "it", compact=True)))
+    assert repr(replay(*stored, list[hint])) == repr(rows)
+
+
+def test_the_compact_shape_of_rows_is_small_beside_them() -> None:
+    value = {"rows": [row(number) for number in range(1000)]}
+    data, shape = record(value, Any, "it", compact=True)
+    assert len(json.dumps(shape)) < len(json.dumps(data)) / 20
+    assert repr(replay(data, shape, Any)) == repr(value)
 
 
 @pytest.mark.parametrize(

@@ -350,7 +350,7 @@ class Step(Generic[T]):
         """The fields of the answer for this result. Raises `NotStorable`, which leaves the outcome unknown."""
         what = f"the result of {self.name}"
         # No code gets the result of an undo.
-        data, shape = (to_json(value, what), None) if self._is_undo else record(value, self._hint, what)
+        data, shape = (to_json(value, what), None) if self._is_undo else record(value, self._hint, what, compact=True)
         answer = {"ok": data} if self._compared is None else {"ok": data, "compared": self._compared(value)}
         return self._with_type(answer, {} if shape is None else {"shape": shape})
 

@@ -17,8 +17,11 @@ _CONVERTED: dict[str, Any] = {"converted": True}
 _REMEDY: str = "return only what the code needs, in a form that its class can read back"
 
 
-def record(value: Any, hint: Any, what: str) -> tuple[Any, Shape]:
-    """Return a step's result as JSON, and its shape. Raises `NotStorable` if it would not come back equal."""
+def record(value: Any, hint: Any, what: str, *, compact: bool = False) -> tuple[Any, Shape]:
+    """Return a step's result as JSON, and its shape. Raises `NotStorable` if it would not come back equal.
+
+    Equal values can have different `compact` shapes, so these must not be compared or go into a digest.
+    """
     data = to_json(value, what, dump=readably_dumped)
     if value is None or type(value) in (str, int, bool) and (hint is Any or hint is type(value)):
         return data, None
@@ -27,7 +30,7 @@ def record(value: Any, hint: Any, what: str) -> tuple[Any, Shape]:
         with contextlib.suppress(Mismatch):
             check(value, from_json(hint, data, what), what, warns=False)
             return data, _CONVERTED
-    writer, classes = ShapeWriter(), classes_in(hint)
+    writer, classes = ShapeWriter(compact=compact), classes_in(hint)
     shape = writer.shape(value, data, classes)
     if not writer.is_plain:
         try:

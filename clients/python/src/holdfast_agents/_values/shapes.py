@@ -5,6 +5,7 @@ A shape is None if the JSON says everything. Otherwise it is an object with some
     float   the number is a whole float, which the program reads as an integer; the member is its sign
     class   "module:name" of a value that is not plain
     items   the shapes of a list's items, or of an object's members in the order of their names; `each` if all are equal
+    kinds   the different shapes of a long list's items, in place of `items`; `picks` has each item's index among them
     order   the places of an object's members among their sorted names, because the program sorts them
     keys    the JSON and the shape of each key, in the order of the names, if not all keys are texts
     fields  the shapes of a dataclass's fields, by name
@@ -56,7 +57,8 @@ _CONTAINERS: tuple[type, ...] = (tuple, set, frozenset, OrderedDict, Counter)
 class ShapeWriter:
     """Writes the classes that `classes` allow. Other values keep their JSON form."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, compact: bool) -> None:
+        self._is_compact: bool = compact
         self.is_plain: bool = True
         """Whether all values so far were JSON themselves."""
 
@@ -67,7 +69,8 @@ class ShapeWriter:
         if kind is float:
             return {"float": int(math.copysign(1, value))} if value.is_integer() else None
         if kind is list:
-            return self._items(value, data, classes) or None
+            parts = self._items(value, data, classes)
+            return (_without_repeats(parts) if self._is_compact else parts) or None
         if kind is dict:
             return self._members(value, data, classes) or None
         self.is_plain = False
@@ -149,6 +152,16 @@ def _sorting(names: tuple[str, ...]) -> tuple[list[int], list[int]]:
     return by_name, [] if by_name == places else sorted(places, key=by_name.__getitem__)
 
 
+def _without_repeats(parts: dict[str, Any]) -> dict[str, Any]:
+    """Rows have few shapes. Written once for each row, these would be nearly as large as the rows themselves."""
+    shapes: list[Shape] = parts.get("items", [])
+    kinds = {id(shape): shape for shape in shapes}
+    if len(shapes) < FEWEST_ROWS or 2 * len(kinds) > len(shapes):
+        return parts
+    places = dict(zip(kinds, itertools.count()))
+    return {"kinds": list(kinds.values()), "picks": list(map(places.__getitem__, map(id, shapes)))}
+
+
 def _present(**members: Any) -> dict[str, Any]:
     return {name: member for name, member in members.items() if member}
 
@@ -184,8 +197,9 @@ def _rows(table: Records, shapes: Column, classes: Classes) -> Column:
     """`_parts` of dictionaries whose keys have one order."""
     names = sorted(table.names)
     columns = dict(zip(table.names, table.columns, strict=True))
-    parts = [shape.get("items") or [shape.get("each")] * len(names) for shape in shapes]
-    for name, column in zip(names, zip(*parts, strict=True), strict=True):
+    kinds = dict(zip(map(id, shapes), shapes, strict=True))
+    parts = {key: shape.get("items") or [shape.get("each")] * len(names) for key, shape in kinds.items()}
+    for name, column in zip(names, zip(*map(parts.__getitem__, map(id, shapes)), strict=True), strict=True):
         columns[name] = _rebuilt_items(columns[name], column, classes)
     ordered = [names[index] for index in shapes[0].get("order", range(len(names)))]
     return Records(dict, ordered, []).joined([columns[name] for name in ordered])
@@ -286,7 +300,9 @@ def _parts(data: Any, shape: dict[str, Any], classes: Classes) -> Any:
     if names is not None and len(shape) == 1 and "order" in shape:
         return {names[index]: data[names[index]] for index in shape["order"]}
     items = data if names is None else [data[name] for name in names]
-    if "each" in shape or "items" in shape:
+    if "kinds" in shape:
+        items = _rebuilt_items(items, list(map(shape["kinds"].__getitem__, shape["picks"])), classes)
+    elif "each" in shape or "items" in shape:
         items = _rebuilt_items(items, shape.get("items") or [shape["each"]] * len(items), classes)
     if names is None:
         return items
