@@ -16,12 +16,6 @@ from langchain_core.messages import AIMessage
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.prebuilt import ToolNode, tools_condition
 
-MEMORY_SCRIPT: str = """
-local bytes = 0
-for _, key in ipairs(redis.call('KEYS', '*')) do bytes = bytes + redis.call('MEMORY', 'USAGE', key, 'SAMPLES', 0) end
-return bytes
-"""
-
 
 def store(*command: str) -> list[str]:
     words = ["redis-cli", "--no-auth-warning", "-u", os.environ["HOLDFAST_STORE"].partition("?")[0], *command]
@@ -29,11 +23,12 @@ def store(*command: str) -> list[str]:
 
 
 def statistic(name: str) -> int:
-    return next(int(line.partition(":")[2]) for line in store("INFO", "stats") if line.startswith(f"{name}:"))
+    return next(int(line.partition(":")[2]) for line in store("INFO") if line.startswith(f"{name}:"))
 
 
 def stored_bytes() -> int:
-    return int(store("EVAL", MEMORY_SCRIPT, "0")[0])
+    """Asks the allocator, because `MEMORY USAGE` only estimates a stream's tree, and doubles a journal's size."""
+    return statistic("used_memory_dataset")
 
 
 def synced_writes() -> int:
