@@ -11,6 +11,10 @@ extension AgentRuns {
     /// for good, and the fork takes over the undos of the steps that it keeps. The fork of a parked workflow or of a
     /// child also gets its conversation, its parent and its events, and its id leads to the fork.
     ///
+    /// The start waits up to 5 s for a step of the original whose effect is under way, and is then refused. It is also
+    /// refused for a child that has ended while its parent goes on. If a fork has taken over the run's place or its
+    /// undos, fork that fork to get a second one.
+    ///
     /// - Parameters:
     ///   - step: How many turns of the model, or steps of a workflow, to copy.
     ///   - text: A message for the model after these turns. Nil lets it continue without one.

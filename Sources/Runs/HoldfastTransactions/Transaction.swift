@@ -4,7 +4,7 @@ import Synchronization
 /// An open transaction, as the function of a read or a write gets it. It ends when that function returns.
 ///
 /// A row is decoded from its only column, or else from the columns that have the names of its properties. Case and
-/// underscores do not count, and a property without a column logs a warning. Beside booleans, numbers and JSON, a
+/// underscores do not count, and a property without a column is an error. Beside booleans, numbers and JSON, a
 /// column can be a `Decimal`, a `Date`, `Data`, a `UUID` or an array. A time without a zone counts as UTC. All other
 /// types arrive as PostgreSQL's text.
 public final class Transaction: Sendable {

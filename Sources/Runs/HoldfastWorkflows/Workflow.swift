@@ -7,6 +7,9 @@ public import HoldfastAgents
 /// same each time: it must not read clocks, draw random numbers or ask servers. Use ``WorkflowRun/now()`` and
 /// ``WorkflowRun/random()``, and put other such work into a step.
 ///
+/// Inputs, arguments and results are stored as JSON. A `Decimal` or an integer that JSON's readers would round becomes
+/// a text. A `Date` is written as seconds since 2001, and is also read from ISO 8601 with a time zone.
+///
 ///     let refund = Workflow("refund") { (run, order: Order) in
 ///         let payment = try await run.step("find payment", .pure, with: order) { order, _ in
 ///             try await bank.payment(of: order)

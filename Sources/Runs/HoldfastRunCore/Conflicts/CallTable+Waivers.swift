@@ -1,4 +1,9 @@
 /// Gives a call that strict reads keep stopping a way through, by asking a person. It has no effects.
+///
+/// Two calls are identical if they have the same tool and the same arguments, in the same run. If an approved call of a
+/// model has a conflict, the next question shows what has changed, and its approval stays valid if only those reads
+/// change again. A read of an earlier message that cannot be checked needs no question: one conflict tells the model
+/// that its result is outdated, and the read then no longer counts.
 extension CallTable {
     /// An operator is asked when a read stops the identical call of a model for this time.
     private static let mostStops: Int = 3

@@ -3,6 +3,10 @@ import HoldfastRuntime
 /// A bound on the effects of all runs together. A call that would exceed it waits for a person.
 ///
 ///     EffectCap("refunds", on: EffectScope(tool: "refund"), .sum(of: "cents", within: .seconds(3600)), most: 5000)
+///
+/// An amount is a number from 0 upwards, or a text of decimal digits, and may come from a default of the tool. A call
+/// reserves its amount in all matching caps before its first attempt. It gives the amount back if it ends without an
+/// effect, or waits before it has had one. A call that an operator has permitted beyond the cap still counts.
 public struct EffectCap: Sendable, Hashable {
     public enum Measure: Sendable, Hashable {
         /// The calls that have begun within this time.

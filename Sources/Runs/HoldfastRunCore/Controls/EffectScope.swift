@@ -1,4 +1,7 @@
 /// Selects effects. An effect must match every member that is set, so the empty scope selects all.
+///
+/// The start of a child is no effect unless the scope names its tool, because the child's own effects are judged. The
+/// steps with which a framework keeps its memory are no effects either.
 public struct EffectScope: Sendable, Hashable, CustomStringConvertible {
     /// The name of a tool or a step.
     public var tool: String?

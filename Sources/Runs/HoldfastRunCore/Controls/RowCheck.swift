@@ -2,7 +2,8 @@ import Synchronization
 
 /// Judges the rows of one attempt of a transaction step under a cap.
 ///
-/// The step executes ``statement`` before and after its function, and asks ``refusal(before:after:)``.
+/// The step executes ``statement`` before and after its function, and asks ``refusal(before:after:)``. The
+/// counts come from `pg_stat_xact_user_tables`, so they include rows that were rolled back to a savepoint.
 package final class RowCheck: Sendable {
     package struct Excess: Sendable {
         let rows: RowCounts

@@ -2,6 +2,11 @@ package import HoldfastRuntime
 import HoldfastValues
 
 /// The dry run of an undo: it says what would become of each selected effect.
+///
+/// A run that an effect has started is cancelled first, and is resumed if the effect then stays. The plan skips the
+/// effect if that run is still in the outbox, is deleted, or has an effect that cannot be undone. The later effects of
+/// the same plan do not count as changes of the data, once they are undone. If different lock nodes were late for two
+/// successive writes of one name, the earlier write can count as changed, and stay.
 public struct UndoPlan: Sendable, Hashable {
     /// New cases may be added; switch with a default.
     public enum Action: Sendable, Hashable {

@@ -2,6 +2,10 @@ import HoldfastRuntime
 
 /// Limits for the runs of one agent or workflow, which all workers keep together. A run that must wait for one of them
 /// needs no worker meanwhile.
+///
+/// Only the limits that a caller passes at the start are stored with a run. So only a worker knows a deadline in the
+/// deployed code. If that passes while the run waits for a worker or for its conversation, the run is cancelled when a
+/// worker takes it, and begins no step. A run with a delay occupies its conversation during the delay already.
 public struct RunLimits: Sendable, Hashable {
     /// How often runs may begin: no span of the length ``window`` has more than ``runs``.
     public struct Rate: Sendable, Hashable {

@@ -2,6 +2,18 @@ import HoldfastAgents
 import HoldfastRuntime
 
 /// The repetitions of an author's strict reads within one write, as in Python's `_validation.py`.
+///
+/// A write with strict reads has five steps in both languages:
+///
+/// 1. It repeats its author's reads. If a result differs, that is a conflict, and the function is not called.
+/// 2. It calls the function, and makes deferred constraints immediate.
+/// 3. It repeats the reads, and keeps the new results, so that the author's own change is no conflict later.
+/// 4. It takes the database's commit lock. Writes at SERIALIZABLE share that advisory lock, and others hold it alone.
+/// 5. It repeats the reads on its second connection, which sees only committed data. If all are unchanged, it commits.
+///
+/// If the function fails, the write makes that last check too, so a changed read gives a conflict and not the error.
+/// A repeated read waits at most 1 s for a table, as behind a migration, and at most 10 s may pass between step 4 and
+/// the commit. Beyond either bound, the write rolls back and is tried again.
 final class Validation {
     /// The engine does not let the transaction commit. It finds out why, and may then ask for this attempt again.
     struct Unconfirmed: Error { let names: [String] }
