@@ -30,7 +30,7 @@ class Bug:
     dependencies: str = ""
 
 
-# docs/verify/application-races.md describes the bugs.
+# Tests/README.md describes the bugs.
 BUGS = [
     Bug("rq_dependency", "rq", "1.10.1", "1.11.0"),
     Bug("treebeard_children", "django-treebeard", "4.7.1", "5.0.4", "django==5.2.20"),

@@ -18,4 +18,4 @@ def test_each_figure_is_in_the_table_that_it_links_to() -> None:
 
 def test_the_race_is_the_one_that_the_guide_tests() -> None:
     race = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)[-1]
-    assert race in (ROOT / "docs/verify/application-races.md").read_text()
+    assert race in (ROOT / "docs/verify/races.md").read_text()

@@ -1,4 +1,4 @@
-"""The examples of docs/verify/application-races.md and a Django project, each in a process of its own."""
+"""The examples of docs/verify/races.md and a Django project, each in a process of its own."""
 
 import json
 import os
@@ -12,8 +12,7 @@ import redis
 
 from holdfast_agents._program import find_program
 
-GUIDE = (Path(__file__).parents[4] / "docs/verify/application-races.md").read_text()
-REDLOCK = (Path(__file__).parents[4] / "docs/verify/redlock-races.md").read_text()
+GUIDE = (Path(__file__).parents[4] / "docs/verify/races.md").read_text()
 DJANGO = """
 import os, django, psycopg, pytest
 from django.conf import settings
@@ -95,8 +94,8 @@ http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler)
 """
 
 
-def block(language, words, page=GUIDE):
-    return next(text for text in re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL) if words in text)
+def block(language, words):
+    return next(text for text in re.findall(rf"```{language}\n(.*?)```", GUIDE, re.DOTALL) if words in text)
 
 
 def run(folder, *command, **variables):
@@ -158,7 +157,7 @@ def test_pytest_django_with_an_error_that_no_serial_order_has(tmp_path, bank):
 
 
 def test_the_example_of_a_redlock(tmp_path):
-    ended = run_pytest(tmp_path, block("python", "lock_nodes", REDLOCK))
+    ended = run_pytest(tmp_path, block("python", "lock_nodes"))
     assert "Fault 'restart': the state is wrong after a lock node restarted empty." in ended.stdout, ended.stdout
 
 

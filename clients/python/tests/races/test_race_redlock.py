@@ -1,4 +1,4 @@
-"""Locks on five nodes. The table in docs/verify/redlock-races.md holds the expected results."""
+"""Locks on five nodes. The table in docs/reference/races.md holds the expected results."""
 
 import asyncio
 import contextlib
@@ -18,8 +18,9 @@ import holdfast_agents as hf
 from holdfast_agents.testing import RaceFound, RaceUndecided
 from holdfast_agents.testing._race import _background_loop
 
-PAGE = (Path(__file__).parents[4] / "docs/verify/redlock-races.md").read_text()
-LINES = [line for line in PAGE.partition("## Four libraries")[2].splitlines() if line.startswith("| ")]
+PAGE = (Path(__file__).parents[4] / "docs/reference/races.md").read_text()
+SECTION = PAGE.partition("### Four Redlocks")[2].partition("\n## ")[0]
+LINES = [line for line in SECTION.splitlines() if line.startswith("| ")]
 HEAD, *ROWS = [[cell.strip(" `*") for cell in line.split("|")[1:-1]] for line in LINES]
 RELEASE = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0"
 FENCED = """
