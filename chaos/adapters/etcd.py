@@ -2,6 +2,9 @@
 
 A lock is a key that a lease deletes, and its token is the revision at which the key was created. Registers are in etcd
 too, each with a key for its fence that transactions compare.
+
+A lease of etcd lasts whole seconds, and 2 s or more by default, so it outlasts the random pauses. To test the fences
+there too, start etcd with --election-timeout=600, as `Benchmarks/servers/local_servers.py etcd 3 COMMAND` does.
 """
 
 import json

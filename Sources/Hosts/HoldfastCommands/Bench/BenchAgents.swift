@@ -21,7 +21,9 @@ struct BenchAgents: AsyncParsableCommand {
 
             With --whole-runs it times workflows of three steps from the call to the result: in the caller's process \
             and on a worker, one at a time and 32 at once. The servers then default to those of 'holdfast cluster up': \
-            --nodes 5 --fsync everysec. docs/reference/benchmarks.md explains the fields of --json.
+            --nodes 5 --fsync always. In --json, place and callers name the load; completed, runs_per_s and run_us are \
+            the number, rate and duration of the runs; commands_per_run counts the store's commands, also those inside \
+            scripts, and connections_per_run its new connections.
 
             Examples:
               holdfast bench agents --html agents.html

@@ -12,6 +12,15 @@ struct BenchCapacity: AsyncParsableCommand {
             last good rate. It saturates the servers that the options or variables name, so keep it away from \
             production. If none is named, it starts its own. docs/verify/capacity.md explains the results.
 
+            A stage offers one rate. It breaks if more than 1% of its operations fail or exceed the limit, or if a \
+            backlog grows. A confirmation needs at least 149 operations. If the command is killed, the records of its \
+            jobs expire after a day, and its runs follow your retention; their ids begin with bench-. Built-in work \
+            then leaves Redis keys that begin with holdfast-bench:.
+
+            Fields of --json: capacity_per_s is the confirmed rate or null; samples counts its operations; lower_bound \
+            tells whether the load generator or --max-rate has ended the search; p99_limit_us is the limit, and \
+            outage_us the longest outage; bottleneck has a kind and its evidence; stages has the figures of each rate.
+
             Exit status: 0 a rate holds, 1 none holds, the work fails or a threshold is missed, 2 there is no verdict, \
             69 a server does not answer, 130 interrupted.
 

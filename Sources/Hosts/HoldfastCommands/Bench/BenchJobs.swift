@@ -20,8 +20,13 @@ struct BenchJobs: AsyncParsableCommand {
             every 10 ms.
 
             With --rate or --fault, jobs instead arrive at a fixed rate while the workers run them. With --html and \
-            without those or --concurrency, it measures 1, 8 and 64 jobs at once. docs/reference/benchmarks.md \
-            explains the fields of --json.
+            without those or --concurrency, it measures 1, 8 and 64 jobs at once.
+
+            Fields of --json: enqueue_per_s, bulk_enqueue_per_s and drain_per_s count the jobs enqueued singly, \
+            enqueued in batches, and run; pickup_us is the time from when a job is due to its handler; \
+            round_trips_per_job, cpu_us_per_job and rss_mb are the workers' writes, CPU time and peak memory; \
+            commands_per_job and server_cpu_us_per_job are the server's work. With a rate, jobs_per_s, repeated and \
+            missed count the jobs run, run again and never accepted.
 
             Exit status: 0 measured, 1 missing jobs, a missed rate or threshold, or worse than the baseline, 2 the \
             comparison cannot tell, 69 the server does not answer, 130 interrupted.

@@ -19,7 +19,14 @@ struct BenchLocks: AsyncParsableCommand {
 
             With --html or several adapters, and without --clients, --processes or --rate, it measures several numbers \
             of clients, and then 8 processes that compete for one lock. docs/reference/benchmarks.md explains the \
-            comparisons and the fields of --json.
+            comparisons.
+
+            Fields of --json: cycles_per_s, cycles_by_client and smallest_share are throughput and fairness; \
+            acquire_us and cycle_us are the times until the lock is held and released; hand_over_us is the time \
+            between two holders; round_trips_per_acquire counts rounds of messages, and fast_path_share the locks that \
+            needed one; writes_per_cycle and cpu_us_per_cycle are the clients' socket writes and CPU time. With an \
+            adapter, adapter_request_us is the cost of one request to it, and overlaps counts how often two clients \
+            held one lock.
 
             Exit status: 0 measured, 1 a missed rate or threshold, worse than the baseline, or two clients held one \
             lock, 2 the comparison cannot tell or an adapter failed, 69 no majority of the lock nodes answers, 75 a \

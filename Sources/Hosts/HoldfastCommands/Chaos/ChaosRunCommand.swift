@@ -12,6 +12,9 @@ struct ChaosRunCommand: AsyncParsableCommand {
             With --mutants, each scenario also runs with each of its protections switched off, up to five times. The \
             checkers must find the damage; otherwise the command fails.
 
+            --report writes a directory for each run, with results.json, history.jsonl, junit.xml, scenario.yml and \
+            report.html. For all runs together it writes battery.json and junit.xml.
+
             Examples:
               holdfast chaos run counter --seed 7
               holdfast chaos run chaos.yml --report ./chaos-report

@@ -20,7 +20,7 @@ struct VerifyAgent: AsyncParsableCommand {
 
             A file with 'race' names two tasks on the same data instead. The test runs them one after the other, and \
             then in every interleaving of their steps. Each result must be that of a serial order; see \
-            docs/verify/agent-races.md.
+            docs/verify/races.md.
 
             The program needs no Holdfast and no API key. It only takes the addresses of its model and its services \
             from variables. A crash file names its commands and effects; see docs/verify/agent-crashes.md. An agent \
@@ -28,8 +28,13 @@ struct VerifyAgent: AsyncParsableCommand {
 
             Requests that a crash file forwards to a real service have real effects, in every run.
 
+            Fields of --json: verdict, effects, boundaries, notes, and runs, each with name, outcome, finding, cause, \
+            command and timeline. A race adds tasks, and the steps and data of each run. In the run aab, task a takes \
+            two steps, and then task b goes on.
+
             Exit status: 0 every run was right or waits for a person, 1 an effect was repeated or lost, a race was \
-            found, or a run got stuck, 2 there is no verdict, or the file or the command line is wrong.
+            found, or a run got stuck, 2 there is no verdict, a command such as setup has failed, or the file or the \
+            command line is wrong, 69 the servers for an agent file are not installed.
 
             Examples:
               holdfast verify agent --new

@@ -23,6 +23,9 @@ struct VerifyCommand: AsyncParsableCommand, LockNodeStarter {
             All lock names begin with holdfast-verify/. The counters are kept on a store that the run starts, or on \
             --store, and are deleted at the end.
 
+            In --json, search has the points that got a fault, what is untested, the findings that are accepted, and \
+            those of them that are gone. A violation has its name in finding, and its commands in operations.
+
             --failover tests the store instead. Jobs, runs and fenced writes go on while you fail it over or restart \
             it. Nothing that was acknowledged may be lost, and no effect may happen twice. All keys begin with \
             rq:verify- and are deleted at the end. Lock nodes are optional; they keep the witness's marks.

@@ -20,6 +20,9 @@ struct VerifyJob: AsyncParsableCommand {
             command in the project's folder, with the settings of a development database. HOLDFAST_PYTHON names the \
             project's Python, which needs holdfast-agents. See docs/verify/jobs.md.
 
+            Each repetition has the same job id and the next attempt, as in its queue. A set-up with a parameter ctx \
+            fills the context of an arq job.
+
             Exit status: 0 the job is safe to repeat, 1 it is not, 2 there is no verdict, or the command line is wrong.
 
             Examples:

@@ -14,7 +14,10 @@ struct VerifyRace: AsyncParsableCommand {
 
             The programs can be in any language, and need no Holdfast. They must take their servers from REDIS_URL and \
             DATABASE_URL. Those servers are started for the test, unless you name test servers. See \
-            docs/verify/application-races.md.
+            docs/verify/races.md.
+
+            A caller's answer is what it prints, and the class of its error is its exit status. In the interleaving \
+            a3b1, A takes three steps and then B begins. A caller's start is its first step.
 
             Exit status: 0 no race was found, 1 a run has ended wrongly, 2 there is no verdict, or the \
             command line is wrong.

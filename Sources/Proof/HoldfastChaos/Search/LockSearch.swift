@@ -3,6 +3,9 @@ import HoldfastRuntime
 
 /// Searches a lock library as a model checker searches a model. It first learns which commands each operation sends.
 /// Then each command meets each disturbance, and ``LockRule`` judges what follows.
+///
+/// It tests each operation on free, held and expired locks, with three clients. A performs the operation, B is its
+/// rival, and C checks afterwards that the lock still keeps others out.
 struct LockSearch: Sendable {
     /// A command that a scene has missed four times by chance is hardly ever in all of so many controls.
     private static let controlsPerSituation: Int = 8

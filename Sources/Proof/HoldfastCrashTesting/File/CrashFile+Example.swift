@@ -26,7 +26,7 @@ extension CrashFile {
 
     /// A first file with a race.
     package static let raceExample: String = """
-        # Run this test with 'holdfast verify agent FILE'. docs/verify/agent-races.md explains it.
+        # Run this test with 'holdfast verify agent FILE'. docs/verify/races.md explains it.
         # {task} becomes the text of a task, and {run} its id. Both tasks share the id {race}, and the folder {dir}.
         # If the program keeps its locks and data under {race} or {dir}, pass that too: several runs then go at once.
         start: python app.py start {run} {task}

@@ -32,6 +32,9 @@ struct LockFlaw: Sendable, Equatable {
 }
 
 /// Judges what one run has done to the callers' locks, whatever has become of their data.
+///
+/// A lock is a Redis key that a caller takes with `SET … NX`, `SETNX` or a script, and removes again. The lock of a
+/// crashed holder may stay behind if it has a time to live.
 struct LockJudge {
     let run: RunRecord
     let baseline: Baseline

@@ -1,6 +1,12 @@
 import Foundation
 
 /// The baseline file: the findings that a team has seen, and that therefore do not fail its CI.
+///
+/// An entry lists its damage: the columns, tables, effects and errors that go wrong. A finding is known only if each
+/// part of its damage is in some entry with the same fault. So an accepted race on a counter hides none on a balance.
+///
+/// A finding is gone if its test has passed, and no race has shown it or left it in doubt. The entry of a deleted test
+/// therefore stays until the user removes it.
 struct KnownFindings: Sendable, Codable {
     struct Entry: Sendable, Hashable, Codable {
         let harm: Harm

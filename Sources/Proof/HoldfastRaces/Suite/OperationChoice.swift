@@ -8,6 +8,11 @@
 // statements on, it is also similar if it has no new kind of write.
 
 /// Finds the races of each call, and tells which of them are likely to show nothing new.
+///
+/// A call that writes is raced against itself, and against the next call of its endpoint or task in its test. A call
+/// that is refused or writes nothing is raced against the last four that have written. A race is similar if an earlier
+/// one of its endpoint has had the same statements. Up to 32 similar calls wait for the end of the suite. Further ones
+/// are raced earlier, but only within the first half of the budget.
 struct OperationChoice: Sendable {
     struct Race: Sendable, Encodable {
         let earlier: SuiteOperation.Earlier?

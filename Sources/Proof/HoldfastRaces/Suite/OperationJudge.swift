@@ -45,6 +45,10 @@ struct OperationRun: Sendable {
 }
 
 /// Compares a run with one call and with two calls in a row. No test says what is right, so these two do.
+///
+/// After a crash or a lost reply, the outcome must be that of one call. Two requests must not both succeed if one of
+/// them is refused in each serial order. A DELETE is exempt from that, and so is a request that deletes rows and then
+/// answers 404 or 410.
 struct OperationJudge {
     private struct Symptom {
         let harm: Harm

@@ -1,6 +1,9 @@
 import HoldfastRuntime
 
 /// Compares outcomes, and ignores what differs by chance: new ids, the time of day, and random values.
+///
+/// Each value inside JSON is compared by itself. A value that differs between two equal serial runs is compared without
+/// its ids, tokens and times. If it still differs, there is no verdict until the user ignores it.
 struct OutcomeComparison: Sendable {
     /// How one table differs from that of another outcome.
     struct Difference: Sendable {

@@ -136,7 +136,7 @@ struct SuiteReport: Sendable {
     private var sentence: String {
         guard !races.isEmpty else {
             return "No verdict: no test has called a request or a task that writes. See "
-                + "docs/verify/suite-races.md for the calls that are seen."
+                + "docs/reference/races.md for the calls that are seen."
         }
         let operations = Set(races.map(\.operation.name)).count.counted("operation")
         let extent =

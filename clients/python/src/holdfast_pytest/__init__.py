@@ -28,7 +28,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     add(
         "--races-baseline",
         metavar="FILE",
-        help="The findings that do not fail the run. Default: races-baseline.json in the root folder, if it exists.",
+        help="The findings that do not fail the run. Default: races-baseline.json in the root folder, if it exists. "
+        "Write a path outside the project after an equals sign, or pytest takes it for a test.",
     )
     add("--races-accept", action="store_true", help="Write this run's findings to the baseline.")
     add("--races-accept-partial", action="store_true", help="Pass although the time did not last for all races.")

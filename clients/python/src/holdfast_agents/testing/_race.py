@@ -83,6 +83,7 @@ class Race:
         """Return the addresses of Redis servers for a Redlock, which are then also in `REDIS_NODES`.
 
         Holdfast's own locks get as many nodes. From three nodes on, this test's searches inject the faults of nodes.
+        A client that retries a lost node makes these searches slow, so prefer `Redis.from_url` to `Redis(host, port)`.
 
         Args:
             count: The number of nodes, 1 to 9.
@@ -113,7 +114,9 @@ class Race:
     ) -> RaceReport:
         """Fail the test if the callers can end in a state that they do not reach one after the other.
 
-        Each function is called many times. It may block, or return something to await.
+        Each function is called many times. It may block, or return something to await. A caller may return the
+        response of a web framework, whose status is then its answer. Both callers may share a pool of two connections
+        or more.
 
         Args:
             a: The first caller.

@@ -1,4 +1,8 @@
-"""The clock of a job's repetitions. It goes on without waiting, so that leases and days can end."""
+"""The clock of a job's repetitions. It goes on without waiting, so that leases and days can end.
+
+A late repetition has the clock of the next day, also in PostgreSQL's `now()`. PostgreSQL's `CURRENT_TIMESTAMP` and
+Redis' `TIME` keep the real time.
+"""
 
 from __future__ import annotations
 

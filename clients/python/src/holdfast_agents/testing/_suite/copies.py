@@ -1,4 +1,9 @@
-"""Copies the rows and Redis keys that an operation finds."""
+"""Copies the rows and Redis keys that an operation finds.
+
+Rows are read through the operation's own connection before its first statement, so they include the test's open
+transaction. The schema comes from `pg_dump`, and must be committed. The copies are always on servers that Holdfast
+starts, whose versions and extensions must fit those of the tests' servers.
+"""
 
 from __future__ import annotations
 

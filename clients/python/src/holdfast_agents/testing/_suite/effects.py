@@ -1,4 +1,8 @@
-"""Counts what an operation does besides its writes, and makes a step of the race of each such effect."""
+"""Counts what an operation does besides its writes, and makes a step of the race of each such effect.
+
+Some effects leave no verdict if they are repeated, because their harm is unknown: a datagram, a program that talks to a
+server or rewrites a file, and a task that `verify job` cannot run or that schedules itself.
+"""
 
 from __future__ import annotations
 

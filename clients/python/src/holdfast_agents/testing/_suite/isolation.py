@@ -1,4 +1,9 @@
-"""Keeps a fork from the user's databases and from the network, and leads its clients to the twins."""
+"""Keeps a fork from the user's databases and from the network, and leads its clients to the twins.
+
+A seccomp filter refuses all sockets but local files, also in libraries in C. Audit hooks refuse new processes, files of
+SQLite, and other socket files than those of the twins. Only a library in C that opens a socket file by itself is not
+stopped.
+"""
 
 from __future__ import annotations
 

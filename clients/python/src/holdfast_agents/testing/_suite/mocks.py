@@ -1,4 +1,7 @@
-"""The mocks of a test: their calls are effects, and their lists of answers begin anew for each call."""
+"""The mocks of a test: their calls are effects, and their lists of answers begin anew for each call.
+
+A mock whose name begins with a capital letter counts as a class, and has no effect.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """Sees what a program and its children change, because the kernel asks before each such call.
 
-See seccomp_unotify(2).
+See seccomp_unotify(2). That needs Linux 5.8, and keeps the program from using `sudo`.
 """
 
 from __future__ import annotations
