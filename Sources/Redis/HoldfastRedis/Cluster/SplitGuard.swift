@@ -9,6 +9,10 @@ import Synchronization
 ///
 /// While no command needs a survey, the guard rests. Then no survey counts, so the next such command waits for a new
 /// one. Only commands that are ``RedisCommand/splitTolerant`` pass a guard that rests.
+///
+/// The guard misses a split in two cases. In the first, a move begins and loses its mark `MIGRATING` between two
+/// surveys, and the client sends the partition nothing in between. In the second, the other shard has not answered
+/// since the move began, because it is down with all its replicas or its ACL forbids the question.
 final class SplitGuard: Sendable {
     enum Verdict: Equatable {
         case whole
