@@ -28,6 +28,14 @@ struct LockCommand: AsyncParsableCommand {
             command runs as with env(1): it has the same terminal, open files and ignored signals, and it gets the \
             signals that 'holdfast lock' gets.
 
+            After a lost lease, the next holder may begin while the command still has its --kill-after. After \
+            --hold-at-most, the lock is released only when the command has ended.
+
+            The signals cannot reach the processes of another user, so write 'sudo holdfast lock', and not '-- sudo'. \
+            Nor do they reach processes that a service starts, as with 'docker run'. If 'holdfast lock' and its helper \
+            hf-supervisor are killed together, only the command itself ends. In a systemd unit, set KillMode=mixed, or \
+            the command gets SIGTERM twice.
+
             Exit status: the command's own, or 128 + n if signal n ended it. Otherwise 75 others hold the lock, 76 the \
             lease was lost, 69 no majority of the lock nodes answers, 2 the command line is wrong, 126 the command \
             cannot be executed, 127 the command was not found, 130 interrupted while waiting. If your command uses the \
