@@ -14,7 +14,7 @@ struct WorkerCommand: AsyncParsableCommand, ProgramRunner {
 
             After the first SIGINT or SIGTERM the worker takes no new jobs and finishes the running ones. After the \
             second signal, or when --grace is over, it gives them back to their queues. After the third signal it ends \
-            immediately.
+            immediately. A closed terminal counts as a first signal.
 
             --python runs RQ's jobs as they are, in Python processes that import the application once.
 

@@ -58,7 +58,7 @@ struct WorkerOptions: ParsableArguments {
     @Option(help: ArgumentHelp("End after this much time without a job.", valueName: "time"))
     var maxIdle: SpanArgument?
 
-    @Flag(help: "End when the queues are empty.")
+    @Flag(help: "End when the queues are empty, or with status 1 after ten failures in a row to take a job.")
     var burst = false
 
     @Flag(
