@@ -7,7 +7,7 @@ import HoldfastRedis
 import TestWorld
 import Testing
 
-/// The code of docs/agent-files/documents.md and docs/agent-files/memory.md, compiled and run.
+/// The code of docs/agent-files/documents.md, compiled and run.
 /// `theGuideShowsThisCode` compares the two.
 @Suite("The guide to documents", .timeLimit(.minutes(1))) struct GuideTests {
     @Test func documentsAreAddedAndAsked() async throws {
@@ -39,10 +39,8 @@ import Testing
 
     @Test func theGuideShowsThisCode() throws {
         let source = Self.squeezed(try String(contentsOf: URL(filePath: #filePath), encoding: .utf8))
-        let docs = Checkout.root.appending(path: "docs/agent-files").standardized
-        let pieces = try ["documents.md", "memory.md"].flatMap {
-            try String(contentsOf: docs.appending(path: $0), encoding: .utf8).components(separatedBy: "```")
-        }
+        let page = Checkout.root.appending(path: "docs/agent-files/documents.md").standardized
+        let pieces = try String(contentsOf: page, encoding: .utf8).components(separatedBy: "```")
         let blocks = pieces.filter { $0.hasPrefix("swift\n") }.map { Self.squeezed(String($0.dropFirst(6))) }
         #expect(blocks.count == 2)
         for block in blocks { #expect(source.contains(block), "not compiled:\n\(block)") }

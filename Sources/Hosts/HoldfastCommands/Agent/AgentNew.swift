@@ -43,7 +43,7 @@ struct AgentNew: AsyncParsableCommand {
                 ? Character(scalar) : "-"
         }
         return """
-            # Check this file with 'holdfast agent check'. docs/agent-files/writing-a-file.md lists all fields.
+            # Check this file with 'holdfast agent check'. docs/reference/agent-files.md lists all fields.
             name: \(letters.isEmpty ? "agent" : String(letters.prefix(64)))
             # It needs the variable OPENAI_API_KEY. Others: anthropic:NAME, or a model of your own server,
             # {name: llama3, base_url: "http://localhost:11434/v1"}

@@ -9,13 +9,15 @@ struct DocumentsAdd: AsyncParsableCommand {
         commandName: "add", abstract: "Add files to a collection, or replace their old versions.",
         discussion: """
             A folder stands for all files in it, except hidden ones and those that programs leave there, such as \
-            backups. Files that have not changed are not indexed again. If the command is interrupted, repeat it.
+            backups. A symbolic link that leads out of the folder is reported and skipped; to add its file, name the \
+            link. Files that have not changed are not indexed again. If the command is interrupted, repeat it.
 
             With --detach, workers index the files: one job for each, in the queue 'documents'. Start them with \
             'holdfast worker documents --documents': on this machine, or on any if the library is in PostgreSQL.
 
             With --embeddings, passages of a similar meaning are found too. The collection remembers the model. Files \
-            that were added before are searched by their words alone until they are added again.
+            that were added before are searched by their words alone until they are added again. For Azure, give \
+            --embeddings-url with its ?api-version=….
 
             Exit status: 1 if a file could not be indexed.
 
