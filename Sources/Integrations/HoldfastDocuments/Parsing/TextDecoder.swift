@@ -1,6 +1,6 @@
 import Glibc
 
-/// Turns the bytes of a text into UTF-8 with iconv(3), piece by piece. What is no character becomes U+FFFD.
+/// Turns the bytes of a text into UTF-8 with iconv(3), piece by piece. Invalid bytes become U+FFFD.
 final class TextDecoder {
     private let encoding: TextEncoding
     private let converter: iconv_t

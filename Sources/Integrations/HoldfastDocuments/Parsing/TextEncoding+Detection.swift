@@ -6,7 +6,7 @@ extension TextEncoding {
 
     /// The encoding of a text: what it is marked or declared to be, or else what uchardet guesses.
     /// - Parameters:
-    ///   - declared: What a mail or a server says about it.
+    ///   - declared: The encoding that a mail or a server has declared for the text.
     ///   - isPage: Whether the text is read as HTML.
     init(of bytes: [UInt8], declared: TextEncoding? = nil, isPage: Bool = false) {
         if let marked = TextEncoding(markOf: Array(bytes.prefix(ByteSource.pieceSize)), countsZeros: declared == nil) {

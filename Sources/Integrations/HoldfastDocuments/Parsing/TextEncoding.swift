@@ -20,8 +20,8 @@ struct TextEncoding: Sendable, Hashable {
 }
 
 extension TextEncoding {
-    /// What a declaration such as `charset=iso-8859-1` means: programs often name a subset of what they write. Nil if
-    /// iconv does not know it.
+    /// Reads a declaration such as `charset=iso-8859-1`. Programs often name a subset of the encoding that they write,
+    /// so this chooses the larger one. It returns nil if iconv does not know the encoding.
     init?(declared label: some StringProtocol) {
         switch label.lowercased().filter({ $0 != "-" && $0 != "_" }) {
         case "": return nil
@@ -44,7 +44,7 @@ extension TextEncoding {
         if (try? TextDecoder(self)) == nil { return nil }
     }
 
-    /// What the first bytes say: a byte-order mark, or the zero bytes of ASCII characters in UTF-16.
+    /// Recognises the encoding by a byte-order mark, or by the zero bytes that ASCII characters have in UTF-16.
     init?(markOf head: [UInt8], countsZeros: Bool = true) {
         let marks: KeyValuePairs<String, [UInt8]> = [
             "UTF-8": [0xEF, 0xBB, 0xBF], "UTF-32LE": [0xFF, 0xFE, 0, 0], "UTF-32BE": [0, 0, 0xFE, 0xFF],
