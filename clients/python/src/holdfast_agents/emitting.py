@@ -31,9 +31,12 @@ def emit_text(text: str) -> None:
 def emit(name: str, data: Any = None) -> None:
     """Add an event of your own to the stream of the current run, like `emit_text`.
 
+    A replay skips as many of the workflow's calls outside of steps as the run has made before. So put a new call behind
+    `if run.patched(…)` while older runs are unfinished. With `checkpoints=True`, emit only inside steps.
+
     Args:
         name: The event's name, 1 to 100 bytes.
-        data: A value with at most 64 KiB of JSON.
+        data: A value with at most 64 KiB of JSON, nested up to 100 levels deep. Secrets in it are masked.
     """
     emitter().emit(name, data)
 

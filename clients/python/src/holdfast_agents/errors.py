@@ -159,6 +159,7 @@ class StepFailed(Error):
     """A step has failed. That is recorded, so the code gets the same error when it is executed again.
 
     If the step's function has raised an exception, `__cause__` is a copy of it, also in the first execution.
+    The copy has the class, the text and each attribute that can be stored in 8,000 characters, but no traceback.
 
     Attributes:
         error_type: The name of that exception's class, such as "CardDeclined". None if there was no exception.
@@ -225,6 +226,7 @@ class Suspended(BaseException):
     """This process must leave the run now: it waits, was cancelled, or has another owner.
 
     This is no `Exception`, so that it gets past handlers that would show it to a model. Let it pass.
+    After a cancellation, the steps of an `except Suspended` block are cleanup, like those of a `finally` block.
     """
 
 

@@ -58,6 +58,8 @@ class AsyncRunHandle(_Handle, Generic[T]):
     def stream(self, after: str | None = None) -> AsyncGenerator[StreamEvent, None]:
         """Yield the run's text and events as they arrive, up to its end. Leaving the loop does not stop the run.
 
+        A child run has a stream of its own. Exports and forks do not include the stream.
+
         Args:
             after: The `cursor` of the last event that you have, such as a browser's `Last-Event-ID`. Without one, the
                 stream begins at its start.
@@ -69,8 +71,9 @@ class AsyncRunHandle(_Handle, Generic[T]):
 
         Args:
             name: The name under which `run.receive` gets it.
-            data: Its content, which must have a form in JSON.
-            key: An idempotency key. The run gets only the first event with this key.
+            data: Its content, up to 1 MiB in JSON.
+            key: An idempotency key. The run gets only the first event with this key. Repeating that event is no error,
+                even after the run's end.
             transaction: A connection or session of PostgreSQL with an open transaction. The event is sent if that
                 commits, and the result is always True.
 
@@ -93,6 +96,9 @@ class AsyncRunHandle(_Handle, Generic[T]):
         returns: Any = None,
     ) -> Any:
         """Send a request, and return the run's reply. The run gets it with `run.next_event`.
+
+        If the run takes it with `run.receive`, the reply is None. A run that continues as a new one passes on the
+        requests that it has not received.
 
         Args:
             name: The name under which the run gets it.

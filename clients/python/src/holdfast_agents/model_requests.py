@@ -44,6 +44,9 @@ def recorded(client: _Client) -> _Client:
     answer in the formats of OpenAI and Anthropic also goes to the run's stream. Inside a step and outside a run, the
     client works as before.
 
+    With a blocking client, your code gets a streamed answer only when it is complete. A run's budget counts the answers
+    in the formats of OpenAI, Anthropic and Gemini.
+
     Args:
         client: A `Client` or an `AsyncClient` of `httpx` or `httpx2`. Use it only for requests that are harmless to
             repeat.

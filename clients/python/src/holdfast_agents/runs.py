@@ -174,7 +174,8 @@ class Run(_ValueSteps):
 
         Args:
             name: The name that the sender gives to `send`. `holdfast agent say` sends "message".
-            timeout: Seconds after which this raises `ReceiveTimeout`. None sets no limit.
+            timeout: Seconds after which this raises `ReceiveTimeout`. None sets no limit. The timeout is recorded, so a
+                resumed run gets it again. To wait anew, fork the run before this step.
             returns: The type to build from the data. Data that does not fit raises `Invalid`, and is used up.
             key: Tells this wait from others with the same name, in branches that begin in a random order.
         """
@@ -292,7 +293,7 @@ class Run(_ValueSteps):
             returns: With a name, the type to build from the result. Without it, the result is JSON.
             undo: Is called with the child's arguments if the child has completed, and this run later fails or is
                 cancelled. It reads the child's result from `hf.call().result`. A value that is no function goes to the
-                workflow as a keyword.
+                workflow as a keyword. This undo takes the place of the undos of the child's own steps.
             **keywords: The workflow's keyword arguments.
         """
         rules = CallRules.declared(locals())

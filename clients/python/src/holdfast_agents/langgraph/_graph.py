@@ -82,10 +82,12 @@ def durable(
         graph: It keeps a HoldfastSaver that it was compiled with, and otherwise gets one. If it was compiled without a
             checkpointer, its calls need no `thread_id`.
         tools: The effect or the options of tools, by name. All other tools are unprotected.
-        nodes: The same for nodes and tasks whose own code has effects.
+        nodes: The same for nodes and tasks whose own code has effects. If a person supplies the result of such a
+            node, that result is its update of the state.
         interrupt_first: The unprotected nodes that have no effect before their last `interrupt()`. LangGraph runs such
             a node again from its beginning, which for the others needs a person.
-        on_busy: What a new run does while its thread has an active one.
+        on_busy: What a new run does while its thread has an active one. "replace" keeps the messages of the
+            cancelled run, as "interrupt" does.
         name: The name under which workers know the graph. The default is the graph's own.
         limits: Limits for the graph's runs.
         stream_tokens: Whether the model's tokens go to the run's stream. False keeps all its text out. By default,

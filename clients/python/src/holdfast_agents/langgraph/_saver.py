@@ -67,8 +67,11 @@ current_writer: ContextVar[Writer | None] = ContextVar("holdfast_langgraph_write
 class HoldfastSaver(BaseCheckpointSaver[str]):
     """A checkpointer in Holdfast's store. Under `durable` it refuses the writes of a thread's former owner.
 
+    A run's secrets are masked in its checkpoints, so a graph that goes on from one reads the masks in their place. The
+    saver lacks the optional `prune`, `copy_thread` and `delete_for_runs`.
+
     Args:
-        name: Savers with different names keep their threads apart.
+        name: Savers with different names keep their threads apart. A run's `thread` in Holdfast is "NAME/THREAD_ID".
         client: The client of the checkpoints and of the graph's runs. The default is `hf.default_client()`.
         serde: LangGraph's serializer, for example one that encrypts.
     """

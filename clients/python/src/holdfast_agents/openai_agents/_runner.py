@@ -54,7 +54,8 @@ class DurableRunner:
     """Takes the place of the SDK's Runner.
 
     Args:
-        tools: The effect or the options of tools, by name. All other tools are unprotected.
+        tools: The effect or the options of tools, by name. All other tools are unprotected. A tool in a namespace is
+            "NAMESPACE.NAME". Tools from `as_tool` have the effect "delegate".
         on_busy: What a new run does while its thread has an active one.
         client: The default is `hf.default_client()`.
         limits: Limits for the runs of each agent.
@@ -62,7 +63,8 @@ class DurableRunner:
             runs from `start` and streamed calls send tokens, and other calls send each answer in one piece.
             Agents with guardrails send nothing by default, because readers would see it before the guardrails end.
         interruptions: Whether `needs_approval` ends a call with the SDK's `interruptions`, and does not ask through
-            Holdfast. Go on by passing the RunState with the same `id`.
+            Holdfast. Go on by passing the RunState with the same `id`. Each such call is a run of its own, which a
+            worker cannot begin.
     """
 
     def __init__(

@@ -98,6 +98,11 @@ def guard(connection: Any, lease: Holder | None = None, *, key: str | None = Non
     second one raises `hf.Invalid`.
 
     PostgreSQL closes the connection if the transaction idles for longer than the lease's ttl, or 10 s without a lease.
+    That does not end a holder that is paused while it sends a statement or receives a large result, which blocks the
+    next holder until it wakes up. On PostgreSQL 17, set `transaction_timeout` to bound that too.
+
+    If the transaction is still open when its step returns, as under Django's `ATOMIC_REQUESTS`, Holdfast aborts it and
+    asks a person.
 
     Args:
         connection: A connection of psycopg or Django, or a connection or session of SQLAlchemy.

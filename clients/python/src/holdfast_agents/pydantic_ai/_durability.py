@@ -65,8 +65,13 @@ class HoldfastDurability(BaseDurabilityCapability[AgentDepsT]):
     Outside a run of Holdfast, a call is refused if a tool has an approval, a lock or a write. Any other call passes
     unrecorded, with one warning.
 
+    The calls of all toolsets and of output functions are recorded, except those of a tool that a capability adds in
+    `get_wrapper_toolset`; add it in `get_toolset` instead. A workspace's reads are pure, and its writes and commands
+    are unprotected. A tool with `durable=False` has the effect "delegate", unless `tools` has options for it.
+
     Args:
-        tools: The effect or the options of tools, by name. All other tools are unprotected.
+        tools: The effect or the options of tools, by name. All other tools are unprotected. A prefixed or renamed tool
+            has either of its names. A capability's operation is pure, unless you list "CAPABILITY_ID.OPERATION".
         models: Further models that a run may choose, by their ids, as in Pydantic AI's own durability capabilities.
         event_stream_handler: Gets the events of each run inside its steps, so a replay does not repeat them.
         name: The name under which workers know the agent. The default is the agent's own.

@@ -29,6 +29,24 @@ async def ag_ui(
 
     The run goes on if the page is closed. The same message leads to the same run on any server, so a resent request
     continues that run, or replays it if it has ended. Edit and Regenerate begin a branch of the conversation.
+    After Regenerate, a repeated call gets its earlier result. A message that comes during a run waits for that run.
+
+    The server takes only the last message from a request. It imports the earlier ones, up to 256 KiB, if it has none
+    of that conversation yet. A message may have 16 MiB with the page's state, which holds 12 MB of files. A
+    conversation branches only at messages that these routes have answered, and an edit of the first message must keep
+    its id. A `session` of your own keeps the items of all branches.
+
+    The page sees no reasoning, and no calls that the provider makes itself. Only its first answer to an approval
+    counts, and that answer cannot change the call's arguments.
+
+    With Pydantic AI, AG-UI's state reaches `StateDeps`, the model can call the page's own tools, and `ui_visibility`
+    hides a tool. With the OpenAI Agents SDK, the model cannot call the page's tools.
+
+    A graph's state must have `messages`. The page's tools are written to its field `tools`, `ag-ui` or `copilotkit`,
+    so keep nothing else there. Bind them to your model, and end the graph when it calls one; the page's result starts
+    the graph again. The metadata `{"emit-messages": False}` hides a model's text unless that becomes the graph's last
+    message, and `{"emit-tool-calls": False}` hides its calls. The output of LangGraph's stream writer is an event
+    named "custom".
 
     Args:
         request: The request of FastAPI, Starlette or Django.
@@ -58,7 +76,8 @@ async def vercel_ai(
 
     Args:
         sdk_version: The major version of the page's package `ai`, which rejects messages that it does not know. It
-            shows approvals from 6 on, and can take back text from 7 on.
+            shows approvals from 6 on, and can take back text from 7 on. With 5, an operator answers all approvals.
+            With 6, an answer that breaks off and is repeated stays on the page, and ends with "[…]".
         chat: The chat's id in the GET request of `useChat({resume: true})`. The response streams the chat's
             unfinished run, or has the status 204.
     """
