@@ -46,7 +46,7 @@ def guide():
     """The guide's blocks of code, and the names after its first one."""
     code, names = blocks("python/frameworks.md") + blocks("python/testing.md"), {"bank": Bank(), "orders": {}}
     assert len(code) == 8, "a block of the guide has no test"
-    del code[4]  # test_pipelines.py runs it.
+    del code[5]  # test_pipelines.py runs it.
     exec(code[0], names)
     return code, names
 

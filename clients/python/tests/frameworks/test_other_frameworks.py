@@ -1,4 +1,4 @@
-"""The two examples of docs/python/other-frameworks.md, and the recorded HTTP client on which the second one rests."""
+"""The last two examples of docs/python/frameworks.md, and the recorded HTTP client on which the second one rests."""
 
 import asyncio
 import os
@@ -43,7 +43,7 @@ def shown_text(run):
 def test_an_example_streams_and_repeats_nothing_after_a_kill(scripted, monkeypatch, name, tmp_path, example, turns):
     path = ROOT / f"Examples/python/durable_{example}.py"
     changed = re.findall(r"(.*)  # (?:new|changed)", path.read_text())
-    guide = (ROOT / "docs/python/other-frameworks.md").read_text()
+    guide = (ROOT / "docs/python/frameworks.md").read_text()
     assert len(changed) <= 10 and all(line.strip() in guide for line in changed if "import " not in line)
 
     if example == "llama_index" and not os.environ.get("HOLDFAST_ALL_CELLS"):

@@ -221,7 +221,7 @@ def test_the_guides_pipeline_survives_a_rival_a_kill_and_a_reworded_prompt(clien
 
     def release(wording):
         names = {"orders": orders, "bank": Bank(), "Agent": pydantic_ai.Agent, "HoldfastDurability": HoldfastDurability}
-        exec(code[0] + code[4].replace("Check the order", wording), names)
+        exec(code[0] + code[5].replace("Check the order", wording), names)
         return names["claim"]
 
     scripted(turn)

@@ -122,23 +122,36 @@ def test_a_silent_bank_undoes_nothing(holdfast, saga):  # noqa: F811
     saga["agency"].cancel.assert_not_called()
 
 
-def test_the_outbox_confirms_only_committed_orders(holdfast, postgres_server, monkeypatch):  # noqa: F811
+def test_the_outbox_confirms_only_committed_orders(holdfast, postgres_server):  # noqa: F811
     with postgres_server.connect() as connection:
         connection.execute("CREATE DATABASE recipes")
-    monkeypatch.setenv("DATABASE_URL", f"postgresql://postgres@/recipes?host={postgres_server.directory}&port=5432")
+    url = f"postgresql://postgres@/recipes?host={postgres_server.directory}&port=5432"
     with postgres_server.connect("recipes") as connection:
         postgres.install(connection)
         # The constraint fails at the commit, when `start` has returned.
         connection.execute("CREATE TABLE orders (id int, cents int UNIQUE DEFERRABLE INITIALLY DEFERRED)")
     mail = Mock()
-    names = recipe("A transactional outbox", mail=mail)
-    names["place_order"](1, 500)
+    shop = postgres.Database(url)
+
+    def send_confirmation(order):
+        mail.confirm(order)
+
+    @hf.workflow
+    def confirm(run, order):
+        run.step(send_confirmation, order, effect="idempotent")
+
+    def place_order(order, cents):
+        with psycopg.connect(url) as connection:
+            connection.execute("INSERT INTO orders (id, cents) VALUES (%s, %s)", [order, cents])
+            return confirm.start(order, id=f"confirm-{order}", transaction=connection)
+
+    place_order(1, 500)
     with pytest.raises(psycopg.errors.UniqueViolation):
-        names["place_order"](2, 500)
-    last = names["place_order"](3, 700)
-    with worker(names["confirm"], names["shop"]):
+        place_order(2, 500)
+    last = place_order(3, 700)
+    with worker(confirm, shop):
         last.result(PATIENCE)
         holdfast.client.handle("confirm-1").result(PATIENCE)
-    names["shop"].close()
+    shop.close()
     assert sorted(sent.args for sent in mail.confirm.call_args_list) == [(1,), (3,)]
     assert holdfast.client.info("confirm-2") is None
