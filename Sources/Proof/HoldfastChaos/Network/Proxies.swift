@@ -5,7 +5,7 @@ import NIOCore
 import NIOPosix
 
 /// Ports of this machine through which clients reach their servers by plain TCP: with a delay, through a fault, or in
-/// place of TLS and socket files. While they are open, every user of this machine can connect to them.
+/// place of TLS and socket files. If there is such a tunnel, only our own user can connect to them.
 package struct Proxies: Sendable {
     package enum Fault: Sendable {
         /// Connections end, and new ones are refused, as if the server had died.
@@ -35,14 +35,16 @@ package struct Proxies: Sendable {
             for (link, _) in proxies.links.values { await link.close() }
             try? await group.shutdownGracefully()
         } after: {
-            for (place, server) in tunnelled.enumerated() {
-                let delay = delays?[place] ?? .zero
-                guard server != nil || delay > .zero || forFaults else { continue }
-                let link = try await proxies.open(place, tunnelled: server, tls: tls, on: group.next())
-                proxies.links[place] = (link, delay > .zero ? LinkFault(kind: .delay, latency: delay / 2) : nil)
+            try await Relay.$arePrivate.withValue(Relay.arePrivate || tunnelled.contains { $0 != nil }) {
+                for (place, server) in tunnelled.enumerated() {
+                    let delay = delays?[place] ?? .zero
+                    guard server != nil || delay > .zero || forFaults else { continue }
+                    let link = try await proxies.open(place, tunnelled: server, tls: tls, on: group.next())
+                    proxies.links[place] = (link, delay > .zero ? LinkFault(kind: .delay, latency: delay / 2) : nil)
+                }
+                try await proxies.set(nil, on: Array(proxies.links.keys))
+                return try await body(proxies)
             }
-            try await proxies.set(nil, on: Array(proxies.links.keys))
-            return try await body(proxies)
         }
     }
 

@@ -10,10 +10,15 @@ package struct Relay: Sendable {
     /// Gets the bytes that one side has sent, or nil when that side has ended.
     package typealias Reader = @Sendable (ByteBuffer?, Side) -> Void
 
+    /// Whether the relays that begin now admit only our own user. A tunnel passes the certificate or the file
+    /// permissions that protect its server, and so does each relay in front of it.
+    @TaskLocal static var arePrivate: Bool = false
+
     /// It serves both sides of all connections.
     let loop: any EventLoop
     private let address: RedisAddress
     private let tls: NIOTransport.TLSProvider?
+    private let isPrivate: Bool = arePrivate
 
     /// - Parameter tls: Protects the connections to the server. Clients always use plain TCP.
     package init(to address: RedisAddress, tls: NIOTransport.TLSProvider? = nil, on loop: any EventLoop) {
@@ -31,7 +36,9 @@ package struct Relay: Sendable {
             .childChannelOption(.autoRead, value: false)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { client in
-                guard admit() else { return loop.makeCompletedFuture { Self.reset(client) } }
+                guard !isPrivate || client.isFromOwnUser, admit() else {
+                    return loop.makeCompletedFuture { Self.reset(client) }
+                }
                 return connect().flatMapThrowing { server in
                     guard let reader = join(client, server) else {
                         Self.reset(client)
