@@ -40,10 +40,10 @@ public struct FencingMiddleware<Context: RequestContext>: RouterMiddleware {
     ///   - resource: The name of the resource that a request refers to, 1 to 512 bytes; by default its path. A longer
     ///     name gets the response 400.
     ///   - scope: The owner of an idempotency key, such as the user's name. A response is repeated only within its
-    ///     scope. By default all clients share one scope, which is safe only if all of them may see all responses.
+    ///     scope. Return the same name for all clients only if all of them may see all responses.
     public init(
         store: any RequestStore, abandoned: AbandonedRequests, limits: FencingLimits = FencingLimits(),
-        runtime: any Runtime = LiveRuntime(), scope: @escaping Naming = { _, _ in "" },
+        runtime: any Runtime = LiveRuntime(), scope: @escaping Naming,
         resource: @escaping Naming = { request, _ in request.uri.path }
     ) {
         self.store = store

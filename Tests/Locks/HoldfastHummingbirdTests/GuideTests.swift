@@ -21,6 +21,8 @@ import Testing
         }
     }
 
+    private func user(of request: Request) async throws -> String { request.headers[.authorization] ?? "a guest" }
+
     private func edit(_ page: some FencedResource, as token: FencingToken) async throws {
         let before = try await page.raise(to: token)
         let after = (before ?? []) + Array("one more line\n".utf8)
@@ -49,7 +51,8 @@ import Testing
     @Test func theMiddlewareIsUsedAsTheGuideSays() async throws {
         let bank = Bank()
         let router = Router()
-        let fencing = FencingMiddleware<BasicRequestContext>(store: MemoryRequestStore(), abandoned: .refuse)
+        let fencing = FencingMiddleware<BasicRequestContext>(
+            store: MemoryRequestStore(), abandoned: .refuse, scope: { request, _ in try await user(of: request) })
         router.group("payments").add(middleware: fencing)
             .post { request, context in
                 let payment = try await request.decode(as: Payment.self, context: context)
