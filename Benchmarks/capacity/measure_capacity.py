@@ -21,7 +21,7 @@ Contestant = Callable[[local_servers.Cluster], dict[str, Any]]
 
 def contestants(program: str, seconds: str) -> dict[tuple[str, str], Contestant]:
     def search(*arguments: str) -> dict[str, Any]:
-        command = [program, "bench", "capacity", *arguments, "--p99", LIMIT, "--seconds", seconds, "--json"]
+        command = [program, "bench", "capacity", *arguments, "--p99", LIMIT, "--seconds", seconds, "--json", "--yes"]
         report: dict[str, Any] = json.loads(subprocess.check_output(command))
         return report
 
@@ -36,9 +36,7 @@ def contestants(program: str, seconds: str) -> dict[tuple[str, str], Contestant]
             with Redis.from_url(cluster.store.partition("?")[0]) as store:
                 commands = [worker(cluster.store)] * count
                 with local_servers.servers(commands, lambda: store.scard("rq:workers:default") == count):
-                    return search(
-                        "jobs", "--store", cluster.store, "--function", "trivial.now", "--max-rate", "100000", "--yes"
-                    )
+                    return search("jobs", "--store", cluster.store, "--function", "trivial.now", "--max-rate", "100000")
 
         return measure
 

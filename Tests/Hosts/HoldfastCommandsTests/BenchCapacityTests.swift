@@ -143,7 +143,10 @@ import Testing
     func builtInWorkUsesTheNamedStoreAndLeavesNoWorkThere(_ subject: String) async throws {
         try await withTemporaryCluster(nodes: 0) { cluster in
             let client = RedisClient(try RedisConfiguration(url: cluster.storeURLs[0]))
-            let result = try report(try await capacity("\(subject) \(Self.brief) --json", store: cluster.storeURLs[0]))
+            let line = "\(subject) \(Self.brief) --json"
+            let unconfirmed = try await capacity(line, store: cluster.storeURLs[0])
+            #expect(unconfirmed.status == .exited(2) && unconfirmed.error.contains("--yes"), "\(unconfirmed)")
+            let result = try report(try await capacity(line, "--yes", store: cluster.storeURLs[0]))
             #expect(result.servers.map(\.temporary) == [false] && result.stages.allSatisfy { $0.rate <= 10 })
             #expect(try await keys("holdfast-bench:*", on: client) + keys("rq:*job*", on: client) == [])
             await client.close()

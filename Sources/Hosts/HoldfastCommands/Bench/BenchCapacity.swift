@@ -9,8 +9,8 @@ struct BenchCapacity: AsyncParsableCommand {
         commandName: "capacity", abstract: "Find the highest rate that holds a limit for the p99, and the bottleneck.",
         discussion: """
             The search raises an open-loop rate until the p99 breaks its limit or a backlog grows, and confirms the \
-            last good rate. It saturates the servers that the options or variables name, so keep it away from \
-            production. If none is named, it starts its own. docs/verify/capacity.md explains the results.
+            last good rate. It saturates the servers that the options or variables name, and so asks first. \
+            If none is named, it starts its own. docs/verify/capacity.md explains the results.
 
             A stage offers one rate. It breaks if more than 1% of its operations fail or exceed the limit, or if a \
             backlog grows. A confirmation needs at least 149 operations. If the command is killed, the records of its \

@@ -26,6 +26,8 @@ struct CapacityOptions: ParsableArguments {
     @Option(help: "When the servers that the command starts sync their writes. Default: as with 'holdfast cluster up'.")
     var fsync: AppendFsync?
 
+    @Flag(help: "Do not ask before your servers are saturated, or your work is executed.") var yes: Bool = false
+
     @OptionGroup var partial: PartialOption
     @OptionGroup var results: ResultOptions
     @OptionGroup var connection: ConnectionOptions
@@ -52,7 +54,7 @@ struct CapacityOptions: ParsableArguments {
             tls: try connection.tls.provider(for: nodes.map(\.1) + [store?.1].compactMap(\.self)))
     }
 
-    /// Searches with built-in work: on the user's servers if any are given, and otherwise on temporary ones.
+    /// Searches with built-in work: on the user's servers after a confirmation, or on temporary ones.
     func search(
         isGiven: Bool, store: Bool, nodes: NodeOptions?,
         _ body: (CapacityBenchmark, BenchServers.Links) async throws -> CapacityReport
@@ -64,7 +66,11 @@ struct CapacityOptions: ParsableArguments {
             try results.publish(try await servers.withLinks { try await body(benchmark, $0) }, output)
         }
         try results.checkFiles()
-        if isGiven { return try await search(on: givenServers(store: store, nodes: nodes != nil)) }
+        if isGiven {
+            let servers = try givenServers(store: store, nodes: nodes != nil)
+            if !yes { try Confirmation.require("This saturates your servers, so their other work will have to wait.") }
+            return try await search(on: servers)
+        }
         try await withTemporaryCluster(
             nodes: nodes == nil ? 0 : BenchLocks.ownNodes, stores: store ? 1 : 0, nodeFsync: fsync ?? .always,
             storeFsync: fsync ?? .always
@@ -83,7 +89,7 @@ struct CapacityOptions: ParsableArguments {
         let benchmark = try benchmark(on: givenServers(store: true, nodes: nodes), ceiling: 1000)
         try await connection.withJobsClient { client in
             let load = try await makeLoad(client, calls)
-            if !work.yes { try Confirmation.require(benchmark.warning(about: load, on: client.server).visible) }
+            if !yes { try Confirmation.require(benchmark.warning(about: load, on: client.server).visible) }
             try results.publish(try await benchmark.run(load), output)
         }
     }
@@ -113,8 +119,6 @@ struct OwnWorkOptions: ParsableArguments {
         help: ArgumentHelp("The inputs of your work: one JSON value on each line, used in turn.", valueName: "file"),
         completion: .file())
     var arguments: String?
-
-    @Flag(help: "Do not ask before your work is executed.") var yes: Bool = false
 
     /// - Parameters:
     ///   - option: The option that names the user's work.
