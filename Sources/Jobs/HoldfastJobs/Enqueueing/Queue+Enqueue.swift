@@ -82,7 +82,7 @@ extension Queue {
 
     static func alreadyLive(_ ids: [JobID]) -> JobsError {
         let names = ids.prefix(5).map(\.text).joined(separator: ", ")
-        let verb = ids.count > 5 ? " and \(ids.count - 5) more are" : ids.count > 1 ? " are" : " is"
+        let verb = ids.count > 5 ? " and \(ids.count - 5) more were" : ids.count > 1 ? " were" : " was"
         var error = JobsError(
             .alreadyLive,
             "the job \(names)\(verb) enqueued already: use another id or unique key. To repeat a job "
