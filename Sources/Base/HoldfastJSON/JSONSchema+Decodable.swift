@@ -2,8 +2,8 @@ extension JSONSchema {
     /// The schema of the JSON that a type decodes. It is found by letting the type decode made-up values.
     ///
     /// It knows structs, optionals, arrays, sets, dictionaries with text keys, text, numbers, `Bool`, `UUID`, `URL`,
-    /// `Data`, ``JSONValue``, and enumerations of text that are `CaseIterable`. A property is required unless it is
-    /// optional. For any other type the schema has a mistake that names the property, and a tool set refuses it.
+    /// `Date`, `Data`, ``JSONValue``, and enumerations of text that are `CaseIterable`. A property is required unless
+    /// it is optional. For any other type the schema has a mistake that names the property, and a tool set refuses it.
     public init(of type: (some Decodable).Type) {
         do { self = try SchemaProbe().examine(type).schema } catch {
             self = .object()
