@@ -9,8 +9,8 @@ struct UpgradeSteps: Sendable {
     /// - Parameter release: The version from which the steps begin.
     init(changelog: String, from release: String) {
         let lines = changelog.split(separator: "\n").drop { $0 != "### Upgrade from \(release)" }.dropFirst()
-        // Only a comment that is indented below a step's number belongs to that step.
-        let steps = lines.prefix { !$0.hasPrefix("#") }.drop { !$0.hasPrefix("1. ") }
+        // Only an indented comment belongs to a step. The subsections list the changes to programs.
+        let steps = lines.prefix { !$0.hasPrefix("## ") && !$0.hasPrefix("### ") }.drop { !$0.hasPrefix("1. ") }
         names = Set(steps.compactMap { $0.wholeMatch(of: /\s+<!-- breaks: (.+) -->/).map { String($0.output.1) } })
     }
 
