@@ -75,14 +75,12 @@ nav:
   - Python:
       - Agents:
           - Your framework's agent: python/frameworks.md
-          - python/other-frameworks.md
           - python/chat.md
           - python/front-ends.md
           - python/django.md
       - Workflows:
           - python/workflows.md
           - python/streams-and-events.md
-          - python/state-and-requests.md
           - python/from-dbos-or-temporal.md
       - Data and effects:
           - python/shared-state.md
@@ -94,11 +92,8 @@ nav:
           - python/testing.md
   - Agent files:
       - agent-files/writing-a-file.md
-      - agent-files/outside-services.md
       - agent-files/mcp.md
-      - agent-files/celery.md
       - agent-files/documents.md
-      - agent-files/memory.md
   - Swift:
       - swift/first-service.md
       - swift/agents.md
@@ -132,11 +127,8 @@ nav:
       - gateway/operations.md
   - Verify:
       - verify/jobs.md
-      - verify/suite-races.md
-      - verify/application-races.md
-      - verify/redlock-races.md
+      - verify/races.md
       - verify/agent-crashes.md
-      - verify/agent-races.md
       - verify/application-chaos.md
       - verify/lock-libraries.md
       - verify/capacity.md
@@ -146,7 +138,6 @@ nav:
       - evidence/benchmarks.md
       - evidence/chaos-tests.md
       - evidence/simulation.md
-      - evidence/histories.md
   - Reference:
       - Python:
           - api/workflows.md
@@ -165,7 +156,6 @@ nav:
           - Kill switches, caps and undo: reference/effects.md
           - Agent files: reference/agent-files.md
           - Models: reference/models.md
-          - Documents: reference/documents.md
           - Shared state: reference/shared-state.md
           - Transaction steps: reference/transactions.md
       - Jobs and locks:
@@ -174,13 +164,11 @@ nav:
       - Operation:
           - Redis servers: reference/servers.md
           - One server: reference/one-server.md
-          - reference/partitions.md
           - The gateway: reference/gateway.md
           - Metrics and traces: reference/telemetry.md
       - Tests and development:
           - reference/crash-files.md
           - reference/races.md
-          - reference/suite-races.md
           - reference/lock-checker.md
           - Chaos scenarios: reference/chaos.md
           - Benchmarks: reference/benchmarks.md
