@@ -262,6 +262,38 @@ class Values:
         assert entries.range() == [("a", "1")]
 
 
+def rows():
+    Ledger().add(f"{hf.call().run} load {hf.call().key}")
+    return [{"price": number / 4, "id": number} for number in range(200)]
+
+
+def total(rows):
+    Ledger().add(f"{hf.call().run} add {hf.call().key}")
+    return sum(row["price"] for row in rows)
+
+
+@hf.workflow
+def report(run):
+    loaded = run.step(rows)
+    cents = run.step(total, loaded)
+    run.ask("go")
+    return [repr(loaded[3:5]), cents]
+
+
+class Rows:
+    """Has a result whose rows share their shapes, and an argument that the journal knows only by its digest."""
+
+    effects = ["add", "load"]
+
+    def store(self, id):
+        with pytest.raises(hf.RunWaiting):
+            report.run(id=id)
+
+    def finish(self, id):
+        approve(id)
+        assert report.run(id=id) == ["[{'price': 0.75, 'id': 3}, {'price': 1.0, 'id': 4}]", 4975]
+
+
 CASES = {
     "booked": Booked(),
     "undone": Undone(),
@@ -275,4 +307,5 @@ CASES = {
     "openai-session": AgentWithSession("openai_agents_streamed"),
     "thread": Thread(),
     "values": Values(),
+    "rows": Rows(),
 }
