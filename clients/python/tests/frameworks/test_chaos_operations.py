@@ -10,7 +10,8 @@ def chaos(folder, operations):
     worker = 'exec redis-cli -u "$HOLDFAST_STORE" BLPOP nothing 0'
     application = {"worker": worker, "operations": operations, "check": "test -e one -a -e two"}
     scenario = {"application": application, "topology": {"nodes": 1, "workers": 2}, "budget": {"seconds": 3}}
-    scenario |= {"about": "Routine work.", "faults": [{"fault": "kill", "on": "worker", "every": "1s"}]}
+    kill = {"fault": "kill", "on": "worker", "every": "1s", "points": ["any"]}
+    scenario |= {"about": "Routine work.", "faults": [kill]}
     (folder / "chaos.yml").write_text(json.dumps(scenario))
     return subprocess.run([find_program(), "chaos", "run", "chaos.yml"], cwd=folder, capture_output=True, text=True)
 
