@@ -29,9 +29,12 @@ import Testing
         }
     }
 
-    @Test func ourOwnUserGetsThrough() async throws {
-        try await withPorts { _, tunnels in
-            for url in tunnels { #expect(try await answers(url)) }
+    /// Linux lists the listening sockets first, so the further proxies push the connection off the list's first page.
+    @Test func ourOwnUserGetsThroughAlsoOnAMachineWithManySockets() async throws {
+        try await withPorts { direct, tunnels in
+            try await Proxies.with(Array(repeating: direct, count: 40), forFaults: true) { _ in
+                for url in tunnels { #expect(try await answers(url)) }
+            }
         }
     }
 

@@ -7,8 +7,9 @@ extension Channel {
         guard let client = remoteAddress?.listed, let server = localAddress?.listed else { return false }
         // A client with a socket for IPv6 is in the second table, where its addresses have a prefix.
         return ["/proc/net/tcp", "/proc/net/tcp6"].contains { table in
-            let text = (try? String(contentsOfFile: table, encoding: .utf8)) ?? ""
-            return text.split(separator: "\n").contains { line in
+            // `String(contentsOfFile:)` stops at the first short read, which here is after 4 KB.
+            let bytes = try? FileHandle(forReadingAtPath: table)?.readToEnd()
+            return String(decoding: bytes ?? Data(), as: UTF8.self).split(separator: "\n").contains { line in
                 let fields = line.split(separator: " ")
                 // Only the state 01, "established", has a reliable owner: a closed socket is listed as root's.
                 return fields[1].hasSuffix(client) && fields[2].hasSuffix(server) && fields[3] == "01"
