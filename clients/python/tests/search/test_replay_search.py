@@ -144,9 +144,13 @@ def no_recorded_error(step, reply, original):
     return failure
 
 
+def no_recorded_type(value, hint, what, compact):
+    return steps.to_json(value, what), None
+
+
 MUTANTS = {
     "steps that look alike are the same": (identity.Identities, "of", lambda *_: None),
-    "a value has no recorded type": (steps, "record", lambda value, _, what: (steps.to_json(value, what), None)),
+    "a value has no recorded type": (steps, "record", no_recorded_type),
     "only the first execution knows the error": (execution, "failure_of", no_recorded_error),
     "results come in any order": (turns.Turns, "take", no_order),
 }
