@@ -32,7 +32,7 @@ import Testing
     /// Linux lists the listening sockets first, so the further proxies push the connection off the list's first page.
     @Test func ourOwnUserGetsThroughAlsoOnAMachineWithManySockets() async throws {
         try await withPorts { direct, tunnels in
-            try await Proxies.with(Array(repeating: direct, count: 40), forFaults: true) { _ in
+            try await Proxies.with(Array(repeating: direct, count: 40), forFaults: true) { _ async throws in
                 for url in tunnels { #expect(try await answers(url)) }
             }
         }
@@ -41,7 +41,7 @@ import Testing
     @Test(.enabled(if: getuid() == 0, "only root can act as another user"))
     func anotherUserDoesNot() async throws {
         let stranger = TemporaryPostgres.asOrdinaryUser
-        try await withPorts { direct, tunnels in
+        try await withPorts { direct, tunnels async throws in
             #expect(try await answers(direct, as: stranger))
             for url in tunnels { #expect(try await !answers(url, as: stranger)) }
         }
