@@ -1,28 +1,53 @@
-import Foundation
+import Glibc
 import NIOCore
 
 extension Channel {
-    /// Whether a process of our own user has opened this TCP connection. Linux lists the owner of each socket.
+    /// Whether a process of our own user has opened this TCP connection. It is false if the kernel does not tell.
     var isFromOwnUser: Bool {
-        guard let client = remoteAddress?.listed, let server = localAddress?.listed else { return false }
-        // A client with a socket for IPv6 is in the second table, where its addresses have a prefix.
-        return ["/proc/net/tcp", "/proc/net/tcp6"].contains { table in
-            // `String(contentsOfFile:)` stops at the first short read, which here is after 4 KB.
-            let bytes = try? FileHandle(forReadingAtPath: table)?.readToEnd()
-            return String(decoding: bytes ?? Data(), as: UTF8.self).split(separator: "\n").contains { line in
-                let fields = line.split(separator: " ")
-                // Only the state 01, "established", has a reliable owner: a closed socket is listed as root's.
-                return fields[1].hasSuffix(client) && fields[2].hasSuffix(server) && fields[3] == "01"
-                    && uid_t(fields[7]) == geteuid()
-            }
-        }
+        guard case .v4(let client) = remoteAddress, case .v4(let server) = localAddress else { return false }
+        return SocketOwner.user(from: client.address, to: server.address) == geteuid()
     }
 }
 
-extension SocketAddress {
-    /// An IPv4 address with its port, as the tables in `/proc/net` write it.
-    fileprivate var listed: String? {
-        guard case .v4(let host) = self, let port else { return nil }
-        return String(format: "%08X:%04X", host.address.sin_addr.s_addr, port)
+/// Asks the kernel about one socket, as sock_diag(7) describes. Reading all of `/proc/net/tcp` would hold up the
+/// proxy for longer than a lock's timeout on a busy machine.
+private enum SocketOwner {
+    private static let protocolNumber: Int32 = 4  // NETLINK_SOCK_DIAG
+    private static let messageType: UInt16 = 20  // SOCK_DIAG_BY_FAMILY
+    private static let established: UInt8 = 1
+    /// The offsets of `nlmsg_type`, `idiag_state` and `idiag_uid` in the reply.
+    private static let offsets: (type: Int, state: Int, user: Int) = (4, 17, 80)
+
+    /// Nil for a socket that is not connected, because the kernel reports a closed one as root's.
+    static func user(from client: sockaddr_in, to server: sockaddr_in) -> uid_t? {
+        let kernel = socket(AF_NETLINK, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), protocolNumber)
+        guard kernel >= 0 else { return nil }
+        defer { close(kernel) }
+        _ = request(client, server).withUnsafeReadableBytes { send(kernel, $0.baseAddress, $0.count, 0) }
+        // The kernel has answered when `send` returns.
+        var bytes = [UInt8](repeating: 0, count: 512)
+        let count = recv(kernel, &bytes, bytes.count, Int32(MSG_DONTWAIT))
+        let reply = ByteBuffer(bytes: bytes.prefix(max(0, count)))
+        guard reply.getInteger(at: offsets.type, endianness: .host) == messageType,
+            reply.getInteger(at: offsets.state) == established
+        else { return nil }
+        return reply.getInteger(at: offsets.user, endianness: .host)
+    }
+
+    private static func request(_ client: sockaddr_in, _ server: sockaddr_in) -> ByteBuffer {
+        var request = ByteBuffer()
+        // nlmsghdr has the length, the type, the flag NLM_F_REQUEST, and no sequence number or sender.
+        request.writeMultipleIntegers(UInt32(72), messageType, UInt16(1), UInt64(0), endianness: .host)
+        // inet_diag_req_v2 asks for no extensions, in any state.
+        request.writeMultipleIntegers(UInt8(AF_INET), UInt8(IPPROTO_TCP), UInt16(0), UInt32.max)
+        // inet_diag_sockid takes ports and addresses in the order of bytes that they have already.
+        request.writeMultipleIntegers(client.sin_port, server.sin_port, endianness: .host)
+        for end in [client, server] {
+            request.writeInteger(end.sin_addr.s_addr, endianness: .host)
+            request.writeRepeatingByte(0, count: 12)
+        }
+        // It names no interface and no cookie.
+        request.writeMultipleIntegers(UInt32(0), UInt64.max)
+        return request
     }
 }
