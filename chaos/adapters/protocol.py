@@ -124,7 +124,7 @@ class Adapter:
 
         Args:
             lock: The name of the lock.
-            ttl_ms: The length of the lease, in milliseconds.
+            ttl_ms: The length of the lease, in milliseconds. Round it up if the library counts whole seconds.
         """
         raise NotImplementedError
 
