@@ -103,9 +103,12 @@ def history(client, store, count):
 
 
 def cost(work, client, store, count):
+    """Runs enter their index in batches, which a small load may miss. A count by name updates the index."""
     passes.clear()
+    client.count(name="none")
     before = store.info("stats")
     work(client, store, count)
+    client.count(name="none")
     after = store.info("stats")
     commands, read, written = (
         after[name] - before[name]
@@ -114,7 +117,7 @@ def cost(work, client, store, count):
     return {"commands": commands, "bytes": read + written, "passes": len(passes)}
 
 
-@pytest.mark.parametrize(("work", "count"), [(events, 8), (children, 8), (schedules, 20), (history, 10)])
+@pytest.mark.parametrize(("work", "count"), [(events, 8), (children, 16), (schedules, 20), (history, 10)])
 def test_ten_times_the_work_costs_at_most_twelve_times_as_much(own, work, count):
     work(*own, 1)  # The store gets the scripts.
     small, large = cost(work, *own, count), cost(work, *own, 10 * count)
