@@ -10,7 +10,7 @@ def test_each_figure_is_in_the_table_that_it_links_to() -> None:
     sections = (ROOT / "docs/evidence/benchmarks.md").read_text().split("\n## ")
     tables = {section.partition("\n")[0].lower().replace(" ", "-"): section for section in sections}
     rows = re.findall(r"^\|.*benchmarks\.md#([\w-]+)\)(.*)", (ROOT / "README.md").read_text(), re.MULTILINE)
-    assert len(rows) == 4
+    assert len(rows) == 5
     for anchor, cells in rows:
         for figure in re.findall(r"\*\*(.+?)\*\*", cells):
             assert f"| {figure} " in tables[anchor], f"copy the new figures of #{anchor} into README.md"
