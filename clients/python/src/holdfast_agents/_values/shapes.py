@@ -152,10 +152,15 @@ def _sorting(names: tuple[str, ...]) -> tuple[list[int], list[int]]:
     return by_name, [] if by_name == places else sorted(places, key=by_name.__getitem__)
 
 
+def _distinct(shapes: Column) -> dict[int, Any]:
+    """Each shape by its identity. Rows that are alike share one object."""
+    return dict(zip(map(id, shapes), shapes, strict=True))
+
+
 def _without_repeats(parts: dict[str, Any]) -> dict[str, Any]:
     """Rows have few shapes. Written once for each row, these would be nearly as large as the rows themselves."""
     shapes: list[Shape] = parts.get("items", [])
-    kinds = {id(shape): shape for shape in shapes}
+    kinds = _distinct(shapes)
     if len(shapes) < FEWEST_ROWS or 2 * len(kinds) > len(shapes):
         return parts
     places = dict(zip(kinds, itertools.count()))
@@ -197,7 +202,7 @@ def _rows(table: Records, shapes: Column, classes: Classes) -> Column:
     """`_parts` of dictionaries whose keys have one order."""
     names = sorted(table.names)
     columns = dict(zip(table.names, table.columns, strict=True))
-    kinds = dict(zip(map(id, shapes), shapes, strict=True))
+    kinds = _distinct(shapes)
     parts = {key: shape.get("items") or [shape.get("each")] * len(names) for key, shape in kinds.items()}
     for name, column in zip(names, zip(*map(parts.__getitem__, map(id, shapes)), strict=True), strict=True):
         columns[name] = _rebuilt_items(columns[name], column, classes)
