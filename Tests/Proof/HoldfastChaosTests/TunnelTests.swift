@@ -29,7 +29,7 @@ import Testing
         }
     }
 
-    /// Linux lists the listening sockets first, so the further proxies push the connection off the list's first page.
+    /// The further proxies only add sockets, among which the check must find the right one.
     @Test func ourOwnUserGetsThroughAlsoOnAMachineWithManySockets() async throws {
         try await withPorts { direct, tunnels in
             try await Proxies.with(Array(repeating: direct, count: 40), forFaults: true) { _ async throws in
