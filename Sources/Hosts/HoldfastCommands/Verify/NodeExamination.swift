@@ -1,6 +1,7 @@
 import HoldfastChaos
 import HoldfastLocks
 import HoldfastRedis
+import HoldfastTerminal
 
 /// Checks the servers before the test clients start. Servers that are not lock nodes, or that are not safe, are not
 /// tested.
@@ -41,7 +42,7 @@ struct NodeExamination {
         let report = await ServerSuspicion.examine(nodes, transport: transport)
         // The diagnosis has already covered servers that do not answer or belong to other clusters.
         try refuse(report.suspicions.filter { $0.kind == .foreignData })
-        return ("\(nodes.count) lock nodes, \(diagnosis.voting) vote", diagnosis.voting == nodes.count)
+        return ("\(nodes.count.counted("lock node")), \(diagnosis.voting) voting", diagnosis.voting == nodes.count)
     }
 
     /// For other libraries, whose nodes are any servers.
@@ -50,7 +51,7 @@ struct NodeExamination {
         let report = await ServerSuspicion.examine(nodes, transport: transport)
         try require(report.reachable, missing: report.suspicions.first?.description)
         try refuse(report.suspicions)
-        return ("\(nodes.count) servers, \(report.reachable) answer", report.reachable == nodes.count)
+        return ("\(nodes.count.counted("server")), \(report.reachable) answering", report.reachable == nodes.count)
     }
 
     /// - Returns: A short summary.
