@@ -65,6 +65,7 @@ package struct Proxies: Sendable {
             return link
         }
         if server.secure, tls == nil { throw ChaosError("\(server) needs TLS settings") }
+        try await SocketOwner.requireAnswers(on: loop)
         let relay = Relay(to: server.address, tls: server.secure ? tls : nil, on: loop)
         let link = try await FaultyLink.start(relay, runtime: LiveRuntime())
         urls[place] = try Self.url(of: server, through: link.port)
