@@ -25,7 +25,7 @@ public struct WorkflowRun: Sendable {
     /// Executes a step without arguments once, and returns its recorded result from then on.
     ///
     /// A replay knows such a step only by its name, so a name that repeats in a run logs a warning. Pass what differs
-    /// to ``step(_:_:with:names:lookUp:limits:undoEffect:_:undo:)``.
+    /// to ``step(_:_:with:names:lookUp:limits:undoEffect:_:undo:)->_``.
     ///
     /// - Parameters:
     ///   - name: The name in the journal. Runs that wait need it after a change of the code.

@@ -24,8 +24,8 @@ public struct CronSchedule: Sendable, Hashable, CustomStringConvertible {
     public var zone: String { timeZone.identifier }
 
     /// - Parameters:
-    ///   - text: A crontab line (see ``CronExpression``), or `@every` and an interval of whole seconds, such as
-    ///     `@every 1h30m`. That is due whenever the Unix time is a multiple of the interval.
+    ///   - text: A crontab line of five fields, a name such as `@daily`, or `@every` and an interval of whole seconds,
+    ///     such as `@every 1h30m`. That is due whenever the Unix time is a multiple of the interval.
     ///   - zone: The name of a time zone, such as `Europe/Vienna`.
     /// - Throws: ``JobsError`` with `invalid`. An abbreviation such as `BST` is refused, because it can mean several
     ///   zones, and `EST` has no summer time.
