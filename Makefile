@@ -8,7 +8,7 @@ SWIFT_BUILD := scripts/swift-build.sh
 SUBJECT ?= swift
 SECONDS_EACH ?= 2
 ROUNDS ?= 3
-FSYNC ?= never
+FSYNC ?= always
 # Of make test-slow-short.
 MINUTES ?= 20
 # Of make search.
@@ -280,7 +280,7 @@ bench-jobs: setup-tools #: jobs beside the limit of the scripts and other job qu
 	Benchmarks/peers/jobs.sh setup
 	$(SWIFT_BUILD) -c release --product holdfast-bench
 	@"$$($(SWIFT_BUILD) -c release --show-bin-path)/holdfast-bench" --job-peers Benchmarks/peers/jobs.sh \
-		--seconds $(SECONDS_EACH) --rounds $(ROUNDS) jobs
+		--seconds $(SECONDS_EACH) --rounds $(ROUNDS) --fsync $(FSYNC) jobs
 
 bench-agents: setup-tools #: a step of a durable agent and of a graph beside LangGraph, DBOS and Temporal
 	$(SWIFT_BUILD) -c release --product holdfast

@@ -16,7 +16,7 @@ struct BenchMain: AsyncParsableCommand {
 
             Examples:
               holdfast-bench redis ledger
-              holdfast-bench --rounds 3 --fsync always locks
+              holdfast-bench --rounds 3 --fsync never locks
               holdfast-bench soak --cycles 1000000
             """,
         subcommands: [RunCommand.self, SoakCommand.self, BareServer.self, SwiftAPI.self],
@@ -49,8 +49,8 @@ struct RunCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A script that runs other job queues.", valueName: "path"))
     var jobPeers: String?
 
-    @Option(help: "When lock nodes sync their files. The disk would hide what the code costs.")
-    var fsync = NodeFsync.never
+    @Option(help: "When the servers sync their files. With never, the disk does not hide what the code costs.")
+    var fsync = NodeFsync.always
 
     @Flag(help: "Run only the contestants of locks and jobs that docs/evidence/benchmarks.md shows.")
     var brief: Bool = false
@@ -71,7 +71,7 @@ struct RunCommand: AsyncParsableCommand {
         let chosen = Set(benchmarks.isEmpty ? Benchmark.allCases : benchmarks)
         let span = Duration.seconds(seconds)
         try await withTemporaryCluster(
-            nodes: 5, stores: 1, nodeFsync: fsync.policy, storeFsync: .never, nodeSettings: fsync.settings
+            nodes: 5, stores: 1, nodeFsync: fsync.policy, storeFsync: fsync.policy, nodeSettings: fsync.settings
         ) { cluster in
             var tables: [String: [ContestTable.Row]] = [:]
             if chosen.contains(.locks) {

@@ -1,4 +1,4 @@
-"""Searches for the capacity of Holdfast, RQ and redis-py. Each gets a new Redis server that does not sync."""
+"""Searches for the capacity of Holdfast, RQ and redis-py. Each gets new servers with their default settings."""
 
 import argparse
 import json
@@ -75,9 +75,7 @@ def main() -> None:
     curves: dict[str, dict[str, list[tuple[float, float]]]] = {}
     for (work, name), measure in contestants(options.program, options.seconds).items():
         print(f"searching: {work}, {name}", file=sys.stderr)
-        with local_servers.holdfast(
-            options.program, "--nodes", "1", "--node-fsync", "no", "--store-fsync", "no"
-        ) as cluster:
+        with local_servers.holdfast(options.program, "--nodes", "1") as cluster:
             report = measure(cluster)
         rate = f"{'at least ' if report['lower_bound'] else ''}{report['capacity_per_s']:,.0f}"
         p99 = milliseconds(report["stages"][-1]["latency_us"]["p99"])

@@ -57,23 +57,26 @@ def bars(rows: list[Row], key: str) -> dict[str, float]:
     return {row["name"]: row["figures"][key] for row in rows}
 
 
-def locks(unsynced: list[Row], synced: list[Row]) -> Section:
-    with_sync = {(row["name"], row["figures"]["clients"]): row["figures"] for row in synced}
-    rows: list[Row] = []
-    for row in unsynced:
-        more = with_sync.get((row["name"], row["figures"]["clients"]), {})
-        figures = row["figures"] | {f"synced_{key}": value for key, value in more.items()}
-        rows.append({"name": row["name"].replace("own names, global pool", "Holdfast"), "figures": figures})
+def with_unsynced(synced: list[Row], unsynced: list[Row]) -> list[Row]:
+    """Both runs have the same contestants in the same order. The keys of the second get the prefix "unsynced_"."""
+    return [
+        row | {"figures": row["figures"] | {f"unsynced_{key}": value for key, value in other["figures"].items()}}
+        for row, other in zip(synced, unsynced, strict=True)
+    ]
+
+
+def locks(rows: list[Row]) -> Section:
+    rows = [row | {"name": row["name"].replace("own names, global pool", "Holdfast")} for row in rows]
     # The other contestants ask every node, so the chart leaves out the default, which asks only a quorum.
     alone = [row for row in rows if row["figures"]["clients"] == 1 and row["name"] != "Holdfast"]
     columns: list[tuple[str, str, Format]] = [
         ("clients", "clients", count),
         ("cycles/s", "cycles_per_s", count),
         ("acquire", "p50_us", milliseconds),
-        ("cycles/s, synced", "synced_cycles_per_s", count),
-        ("acquire, synced", "synced_p50_us", milliseconds),
+        ("cycles/s, unsynced", "unsynced_cycles_per_s", count),
+        ("acquire, unsynced", "unsynced_p50_us", milliseconds),
     ]
-    note = "five Redis nodes, not synced; more is better"
+    note = "five synced Redis nodes; more is better"
     chart = Chart("Locks taken and released a second by one client", note, bars(alone, "cycles_per_s"), count)
     return Section(chart, table(rows, columns))
 
@@ -99,8 +102,9 @@ def jobs(rows: list[Row]) -> Section:
         ("enqueued/s", "enqueue_per_s", count),
         ("in bulk", "bulk_enqueue_per_s", count),
         ("idle pick-up", "pickup_p50_us", milliseconds),
+        ("run/s, unsynced", "unsynced_drain_per_s", count),
     ]
-    note = "jobs that do nothing, not synced; more is better"
+    note = "jobs that do nothing, on a synced Redis; more is better"
     chart = Chart("Jobs run a second by one process", note, bars(rows, "drain_per_s"), count)
     return Section(chart, table(rows, columns))
 

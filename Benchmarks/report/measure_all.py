@@ -61,17 +61,20 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
     length = ["--seconds", seconds, "--rounds", options.rounds]
     bench = [options.programs / "holdfast-bench", "--brief", *length]
 
+    def synced_and_not(name: str, option: str, peers: Path) -> list[docs_page.Row]:
+        subprocess.run([peers, "setup"], check=True)
+        command = [*bench, name, option, peers, "--fsync"]
+        rows = (medians(f"{name}-{fsync}", name, *command, fsync) for fsync in ("always", "never"))
+        return docs_page.with_unsynced(*rows)
+
     def locks() -> Any:
-        subprocess.run([PEERS / "run.sh", "setup"], check=True)
-        command = [*bench, "locks", "--peers", PEERS / "run.sh", "--fsync"]
-        return docs_page.locks(*(medians(f"locks-{fsync}", "locks", *command, fsync) for fsync in ("never", "always")))
+        return docs_page.locks(synced_and_not("locks", "--peers", PEERS / "run.sh"))
 
     def fairness() -> Any:
         return docs_page.fairness(medians("fairness", "services", PEERS / "services.sh", holdfast, *length))
 
     def jobs() -> Any:
-        subprocess.run([PEERS / "jobs.sh", "setup"], check=True)
-        return docs_page.jobs(medians("jobs", "jobs", *bench, "jobs", "--job-peers", PEERS / "jobs.sh"))
+        return docs_page.jobs(synced_and_not("jobs", "--job-peers", PEERS / "jobs.sh"))
 
     def agents() -> Any:
         command = [PEERS / "agents.sh", holdfast, "--steps", options.steps, "--rounds", options.rounds]

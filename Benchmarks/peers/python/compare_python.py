@@ -47,7 +47,7 @@ def tools(cluster: Cluster, options: argparse.Namespace) -> Contestants:
     """A whole turn of an agent. The difference from the turn with a Swift function is the cost of calling Python."""
 
     def swift() -> float:
-        report = output(PROGRAM, "bench", "agents", "--json", "--fsync", "no", "--steps", str(TURNS))
+        report = output(PROGRAM, "bench", "agents", "--json", "--nodes", "5", "--steps", str(TURNS))
         return float(json.loads(report)["step_us"]["p50"])
 
     def turn(tool: dict[str, Any], turns: int) -> float:
@@ -59,7 +59,7 @@ def tools(cluster: Cluster, options: argparse.Namespace) -> Contestants:
         (folder / "agent.yml").write_text(json.dumps(agent))
         run = os.urandom(8).hex()
         command = (PROGRAM, "agent", "run", folder / "agent.yml", "go", "--run-id", run, "--dir", folder, "--quiet")
-        output(*command, HOLDFAST_WITNESS="off", HOLDFAST_PYTHON=sys.executable)
+        output(*command, HOLDFAST_PYTHON=sys.executable)
         with hf.Client(directory=folder) as client:
             return median_gap([entry["at"] for entry in client.journal(run) if entry["kind"] == "answered"])
 
@@ -134,7 +134,7 @@ def main() -> None:
         parser.error(f"there is no work {unknown.pop()}")
     rows: list[dict[str, Any]] = []
     for name in arguments.works or WORKS:
-        with local_servers.holdfast(PROGRAM, "--node-fsync", "no", "--store-fsync", "no") as cluster:
+        with local_servers.holdfast(PROGRAM) as cluster:
             contestants = WORKS[name](cluster, arguments)
             rounds = [[measure() for measure in contestants.values()] for _ in range(arguments.rounds)]
         medians = [statistics.median(figures) for figures in zip(*rounds, strict=True)]

@@ -23,7 +23,7 @@ WORKS: dict[str, str] = {
 
 def contestants(options: argparse.Namespace, stack: ExitStack) -> dict[str, Callable[[], Figures]]:
     """Each turn is a new process, so that an idle contestant takes no processor time from the others."""
-    shape: tuple[str, ...] = ("--nodes", "0", "--store-fsync", "always") if options.one_server else ()
+    shape: tuple[str, ...] = ("--nodes", "0") if options.one_server else ()
     cluster = stack.enter_context(local_servers.holdfast(options.holdfast, *shape))
     urls: list[str] = [stack.enter_context(local_servers.postgresql()), cluster.store, *cluster.nodes]
     if options.delay:
