@@ -40,7 +40,7 @@ make_base_images() {
     cp --preserve "$toolchain"/lib/swift/linux/*.so "$context/runtime"
     cp --preserve "$(command -v micromamba)" "$context"
     swift="$(sed -n 's/^FROM \(.*\) AS build$/\1/p' Dockerfile)"
-    redis="$(sed -n 's/^ *image: \(redis:.*\)/\1/p' docker-compose.yml)"
+    redis="$(sed -n 's/^ *image: \(redis:.*\)/\1/p' docker-compose.yml | sort --unique)"
     for stage in "swift=$swift" "slim=$swift-slim" "redis=$redis" micromamba=mambaorg/micromamba:2; do
         build --file Tests/Project/Docker/base.Dockerfile --target "${stage%=*}" --tag "${stage#*=}" "$context"
     done
