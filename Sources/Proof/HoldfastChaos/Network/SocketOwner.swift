@@ -1,3 +1,5 @@
+// The compiler may attribute the constants of sockets to this module of SwiftNIO, as in PortReserve.swift.
+import CNIOLinux
 import Glibc
 import NIOCore
 import NIOPosix
