@@ -42,7 +42,7 @@ BUGS = [
         "django==2.2.28 django-picklefield==2.1.1 arrow==0.14.4 blessed==1.20.0",
     ),
     Bug("django_redis_increment", "django-redis", "4.4.3", "4.4.4", "django==2.2.28 redis==2.10.6"),
-    Bug("oauth_refresh", "django-oauth-toolkit", "1.2.0", "1.3.0", "django==2.2.28 oauthlib==3.1.0 requests==2.32.3"),
+    Bug("oauth_refresh", "django-oauth-toolkit", "1.2.0", "1.3.2", "django==2.2.28 oauthlib==3.1.0 requests==2.32.3"),
 ]
 
 
