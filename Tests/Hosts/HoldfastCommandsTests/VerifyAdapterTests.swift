@@ -15,11 +15,12 @@ import Testing
         try await holdfast(["verify", "--json", "--adapter", adapter] + nodes + more)
     }
 
+    /// Leaves out the note that a local cluster puts on each server that it creates.
     private func keys(_ url: String) async throws -> [String] {
         let client = RedisClient(try RedisConfiguration(url: url))
         let reply = try await client.send(RedisCommand("KEYS", "*").idempotent)
         await client.close()
-        return (reply.array ?? []).compactMap(\.text)
+        return (reply.array ?? []).compactMap(\.text).filter { $0 != "holdfast:new" }
     }
 
     /// The protocol and its judge do not make a lock guilty that is not.

@@ -32,6 +32,16 @@ import Testing
         return reply
     }
 
+    /// The keys that do not expire.
+    private func lastingKeys(_ url: String) async throws -> Set<String> {
+        var lasting: Set<String> = []
+        for key in try await ask(url, RedisCommand("KEYS", "*")).array?.compactMap(\.text) ?? []
+        where try await ask(url, RedisCommand("PTTL", RedisArgument(key))).integer == -1 {
+            lasting.insert(key)
+        }
+        return lasting
+    }
+
     private func starts(_ cluster: LocalCluster) async throws -> [String] {
         var starts: [String] = []
         for url in cluster.nodeURLs {
@@ -45,6 +55,7 @@ import Testing
         try await withTemporaryDirectory { directory in
             try await withLockNodes { cluster, nodes in
                 let before = try await starts(cluster)
+                let keysBefore = try await lastingKeys(cluster.nodeURLs[0])
                 let outcome = try await holdfast(
                     ["verify", "--seconds", "8", "--json", "--junit", "\(directory)/v.xml", "--html"]
                         + ["\(directory)/v.html"] + nodes)
@@ -56,12 +67,8 @@ import Testing
                 let after = try await starts(cluster)
                 #expect(before.count == 3 && before == after, "a node was restarted")
                 for url in cluster.nodeURLs {
-                    let keys = try await ask(url, RedisCommand("KEYS", "*")).array ?? []
-                    let others = keys.compactMap(\.text).filter {
-                        !["holdfast:node", "holdfast:node:lines"].contains($0) && !$0.contains(":holdfast-verify/")
-                            && !$0.hasPrefix("holdfast:turn:")
-                    }
-                    #expect(others.isEmpty, "\(others)")
+                    let left = try await lastingKeys(url).subtracting(keysBefore)
+                    #expect(left.allSatisfy { $0.contains(":holdfast-verify/") }, "\(left)")
                 }
             }
         }
@@ -125,8 +132,8 @@ import Testing
             let outcome = try await holdfast(["verify", "--nodes", cluster.nodeURLs.joined(separator: ",")])
             #expect(outcome.status == .exited(2) && outcome.error.contains("lock nodes that can vote"))
             for url in cluster.nodeURLs {
-                let size = try await ask(url, RedisCommand("DBSIZE")).integer
-                #expect(size == 0)
+                // The cluster has left this note on each server that it created.
+                #expect(try await ask(url, RedisCommand("KEYS", "*")).array?.compactMap(\.text) == ["holdfast:new"])
             }
         }
     }
