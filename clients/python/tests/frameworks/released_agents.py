@@ -1,24 +1,29 @@
 """Stored runs of each framework: for workers, with declared tools, and with budgets. Keep their code as it is."""
 
 import os
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
+from pathlib import Path
 
 import agents
 import pydantic_ai
 from langchain.agents import create_agent
 from langchain_openai import ChatOpenAI
 from pydantic_ai.capabilities import Hooks
+from pydantic_ai.messages import ModelRequest
 from pydantic_ai.models.openai import OpenAIChatModel
 from released_runs import approve, effect, effects_of
 from released_support import asked, reaches, result, scripted, status, until_asked, worker
+from releases import holdfast
 from support import Ledger
 
 import holdfast_agents as hf
 from holdfast_agents import pydantic_ai as durable_pydantic_ai
 from holdfast_agents.langgraph import durable
 from holdfast_agents.openai_agents import DurableRunner
+from holdfast_agents.replay import check_replay
 
 TABLE = {"refund": {"approve": {"cents": {"minimum": 100}}}}
 EFFECTS = ["mail", "refund", "reserve"]
@@ -225,6 +230,58 @@ class BudgetedWorkflow:
             assert result(id) == [answer(10), answer(20)]
 
 
+@dataclass
+class WithHistory:
+    """Its caller has passed a long history, which is stored in its thread. A worker continues it from there."""
+
+    framework: type
+    effects = EFFECTS
+    earlier = "I have a complaint. " * 1000
+
+    def store(self, id):
+        if self.framework is PydanticAI:
+            prompt, options = "Refund 200", {"message_history": [ModelRequest.user_text_prompt(self.earlier)]}
+        else:
+            prompt, options = [{"role": "user", "content": text} for text in (self.earlier, "Refund 200")], {}
+        with scripted(think):
+            until_asked("refund", lambda: self.framework(id).run(prompt, id=id, thread=id, **options))
+
+    def finish(self, id):
+        approve(id)
+        with scripted(think), worker(self.framework(id).served):
+            assert result(id)["output"] == f"{self.earlier}, {answer(200)}"
+
+
+def worded(name, verb):
+    agent = PydanticAI(f"{name}-agent").served
+
+    async def consult(run):
+        first = await agent.run(f"{verb} 10")
+        await run.ask("go")
+        return first.output
+
+    return hf.Workflow(consult, name=name)
+
+
+class Reworded:
+    """Its agent has had a prompt that the code has reworded since. A person has accepted that change."""
+
+    effects = EFFECTS
+
+    def store(self, id):
+        with scripted(think):
+            until_asked("go", lambda: worded(id, "Refund").run(id=id))
+            (stopped,) = check_replay(worded(id, "Pay back"))
+        change = re.search(r"accept-prompt (\w+)", stopped.reason)[1]
+        holdfast("agent", "accept-prompt", change, "--dir", Path(os.environ["LEDGER"]).with_name("cluster"))
+
+    def finish(self, id):
+        approve(id)
+        with scripted(think) as model:
+            assert worded(id, "Pay back").run(id=id) == answer(10)
+        assert model.requests == []
+
+
 CASES = {
     "served-langgraph": Served(LangGraph),
     "served-pydantic-ai": Served(PydanticAI),
@@ -238,4 +295,7 @@ CASES = {
     "budgeted-workflow": BudgetedWorkflow(),
     "guarded-pydantic-ai": Guarded(guarded_pydantic_ai),
     "guarded-openai-agents": Guarded(guarded_openai_agents),
+    "history-pydantic-ai": WithHistory(PydanticAI),
+    "history-openai-agents": WithHistory(OpenAIAgents),
+    "reworded": Reworded(),
 }

@@ -129,6 +129,23 @@ class Edited:
         assert pay.run(7, id=id) == ["fee 7 500", "note 7 500", "pay 7 80"]
 
 
+class AskedAgain(Edited):
+    """A person has changed a call's arguments, and the call has crashed. Its second question is open."""
+
+    def store(self, id):
+        super().store(id)
+        approve(id, {"order": 7, "cents": 80})
+        with crash_at("pay"):
+            pay.run(7, id=id)
+        super().store(id)
+
+    def finish(self, id):
+        (question,) = hf.default_client().questions(id)
+        assert (question.reason, question.arguments["cents"], question.id[-2:]) == ("unknown", 80, ".2")
+        hf.default_client().settle(question, "paid")
+        assert pay.run(7, id=id) == ["fee 7 500", "note 7 500", "paid"]
+
+
 @dataclass
 class Crashed:
     step: str
@@ -299,6 +316,7 @@ CASES = {
     "undone": Undone(),
     "half-undone": HalfUndone(),
     "edited": Edited(),
+    "asked-again": AskedAgain(),
     "repeated": Crashed("charge"),
     "unknown": Crashed("mail"),
     "langgraph": Agent("langgraph"),
