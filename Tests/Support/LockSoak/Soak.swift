@@ -58,7 +58,7 @@ public struct Soak: Sendable {
         try outcome.get()
         log.fill(&report)
 
-        let keys = Set((shared + owns).map { "holdfast:fence:\($0.text)" } + ["holdfast:node"])
+        let keys = Set((shared + owns).map { "holdfast:fence:\($0.text)" } + ["holdfast:node", "holdfast:node:addresses"])
         await look(for: &report, traces, nodes, keys, before)
         await locks.close()
         if await !holds({ ProcessFigures.growth(since: before).isEmpty && transport.streams == 0 }) {
@@ -123,9 +123,17 @@ public struct Soak: Sendable {
         var strange: Set<String> = []
         for node in nodes {
             let keys = (try? await node.send(RedisCommand("KEYS", "*")))?.array
-            strange.formUnion((keys ?? [.status("\(node.server) does not answer")]).compactMap(\.text))
+            for key in (keys ?? [.status("\(node.server) does not answer")]).compactMap(\.text) {
+                if !known.contains(key), await !isExpiringTombstone(key, on: node) { strange.insert(key) }
+            }
         }
-        return strange.subtracting(known)
+        return strange
+    }
+
+    /// An owner that has lost a connection leaves one, for longer than a test can wait.
+    private func isExpiringTombstone(_ key: String, on node: RedisClient) async -> Bool {
+        guard key.hasPrefix("holdfast:node:released") else { return false }
+        return (try? await node.send(RedisCommand("PTTL", RedisArgument(key))))?.integer ?? -1 != -1
     }
 
     private func listenedChannels(_ nodes: [RedisClient]) async -> Int {
