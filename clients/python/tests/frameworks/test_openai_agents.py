@@ -20,13 +20,13 @@ from agents import (
     tool_namespace,
 )
 from agents.mcp import MCPServerStreamableHttp
-from agents.run_internal import run_loop, tool_execution
 from openai import AsyncOpenAI
 from pydantic import AfterValidator, BaseModel, Field, SecretStr
 from suite.scene import serve_mcp
 
 import holdfast_agents as hf
 from holdfast_agents.openai_agents import DurableRunner
+from holdfast_agents.openai_agents._private import tool_execution, turn_input
 from holdfast_agents.openai_agents._trial import try_hooks
 from holdfast_agents.testing import crash_at
 
@@ -316,7 +316,11 @@ def test_what_cannot_be_recorded_is_refused_before_the_first_request(scripted, c
 
 @pytest.mark.parametrize(
     ("owner", "function", "hook"),
-    [(run_loop, "get_model", "get_model"), (tool_execution, "_invoke_function_tool_with_metadata", "invoke_tool")],
+    [
+        (turn_input, "get_model", "get_model"),
+        (turn_input, "get_handoffs", "get_handoffs"),
+        (tool_execution, "_invoke_function_tool_with_metadata", "invoke_tool"),
+    ],
 )
 def test_an_sdk_that_gets_past_a_hook_is_refused_before_the_run(monkeypatch, client, name, owner, function, hook):
     asyncio.run(try_hooks())

@@ -18,9 +18,10 @@ from agents import (
 
 from .._adapters.callbacks import instructions_of
 from .._adapters.tool_steps import digest
+from .._adapters.versions import note_hook
 from ._callbacks import final_output, guardrail_output, tool_guardrail_output, unless_answered
 from ._filters import has_filters
-from ._private import run_loop, tool_execution, turn_resolution
+from ._private import tool_execution, turn_input, turn_resolution
 from ._scope import Scope, replayable_scope
 
 _Ask = Callable[[], Awaitable[Any]]
@@ -32,7 +33,7 @@ def hook_callbacks() -> None:
     _hook(ToolInputGuardrail, "run", _tool_input_guardrail)
     _hook(Agent, "get_system_prompt", _instructions)
     _hook(turn_resolution, "check_for_final_output_from_tools", _tool_use_behavior)
-    _hook(run_loop, "get_handoffs", _handoffs)
+    _hook(turn_input, "get_handoffs", _handoffs)
     _hook(tool_execution, "resolve_enabled_function_tools", _enabled_tools)
 
 
@@ -49,6 +50,7 @@ def _hook(owner: Any, name: str, replacement: Callable[..., Awaitable[Any]]) -> 
 
     @functools.wraps(original)
     async def hooked(*arguments: Any, **options: Any) -> Any:
+        note_hook(name)
         ask = functools.partial(original, *arguments, **options)
         scope = replayable_scope()
         return await (ask() if scope is None else replacement(scope, ask, *arguments, **options))

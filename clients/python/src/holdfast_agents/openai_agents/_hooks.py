@@ -25,7 +25,7 @@ from ._filters import unfiltered
 from ._mcp import check_result
 from ._models import RecordedModel
 from ._plain_calls import check_plain_call
-from ._private import run_loop, tool_execution
+from ._private import tool_execution, turn_input, turn_preparation
 from ._scope import conversation_of, current_scope, recording_scope, replayable_scope
 from ._session import RecordedSession
 from ._table import reachable
@@ -34,12 +34,13 @@ from ._tools import executable, protected, refuse_unrecordable
 
 def install() -> None:
     """`require_hooks` proves that the SDK reaches each of these."""
-    loop: Any = run_loop
+    turn: Any = turn_input
+    preparation: Any = turn_preparation
     runner: Any = AgentRunner
     mcp: Any = MCPUtil
     execution: Any = tool_execution
     sdk_run, sdk_run_streamed = runner.run, runner.run_streamed
-    sdk_tools, sdk_model, sdk_extract = loop.get_all_tools, loop.get_model, mcp._extract_custom_data.__func__
+    sdk_tools, sdk_model, sdk_extract = turn.get_all_tools, turn.get_model, mcp._extract_custom_data.__func__
     sdk_invoke = execution._invoke_function_tool_with_metadata
     sdk_call = execution._FunctionToolBatchExecutor._run_single_tool
 
@@ -94,7 +95,9 @@ def install() -> None:
         return await sdk_extract(cls, **parts)
 
     runner.run, runner.run_streamed = run, run_streamed
-    loop.get_all_tools, loop.get_model = get_all_tools, get_model
+    turn.get_all_tools, turn.get_model = get_all_tools, get_model
+    # After an interruption, the next turn can take a model that was chosen there.
+    preparation.get_model = get_model
     execution._invoke_function_tool_with_metadata = invoke_tool
     execution._FunctionToolBatchExecutor._run_single_tool = make_call
     method: Any = extract_custom_data

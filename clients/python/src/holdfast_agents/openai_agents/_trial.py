@@ -19,7 +19,10 @@ from .._adapters.versions import OPENAI_AGENTS, note_hook
 from ._events import completion_of
 from ._tools import refuse_invalid
 
-_HOOKS: tuple[str, ...] = ("get_all_tools", "get_model", "make_call", "invoke_tool", "extract_custom_data")
+_HOOKS: tuple[str, ...] = (
+    "get_all_tools", "get_handoffs", "get_system_prompt", "get_model", "resolve_enabled_function_tools", "make_call",
+    "invoke_tool", "extract_custom_data", "check_for_final_output_from_tools",
+)  # fmt: skip
 _has_passed: bool = False
 
 

@@ -18,7 +18,7 @@ import holdfast_agents as hf
 from holdfast_agents._adapters.kept_state import STATE, KeptState, _warn_of_sharing
 from holdfast_agents._execution.state import Phase, State
 
-from .chats import Customer
+from .chats import Customer, LangGraph
 from .test_serving import approved, client, in_loop, kind  # noqa: F401
 
 pytestmark = pytest.mark.usefixtures("own_cluster", "effects")
@@ -256,8 +256,8 @@ async def test_a_finished_agent_keeps_no_deps(kind, scripted, client, name):  # 
     shops = weakref.WeakValueDictionary()
     for id in (f"{name}-{number}" for number in range(4)):
         await chat.call("run", "Pay.", id, id=id, **{chat.context: shops.setdefault(id, Shop(database=None))})
-    if chat.context == "deps":
-        # Pydantic AI's own context variable stays in cancelled timers, until the loop has over 100 and drops them.
+    if kind is not LangGraph:
+        # The framework's own context variable stays in cancelled timers, until the loop has over 100 and drops them.
         for _ in range(101):
             asyncio.get_running_loop().call_later(3600, print).cancel()
         await asyncio.sleep(0)
