@@ -80,6 +80,11 @@ fi
 [[ -z "$covered" ]] || exit "$status"
 minor() { sed -nE 's/^openai-agents==0\.([0-9]+).*/\1/p' <<<"$1"; }
 for ((between = $(minor "$oldest") + 1; between < $(minor "$newest"); between++)); do
-    test_with between "openai-agents==0.$between.*" -k "$(selection openai-agents)" "$@"
+    version="openai-agents==0.$between.*"
+    if uv pip compile - --python python3 --no-deps <<<"$version" >/dev/null; then
+        test_with between "$version" -k "$(selection openai-agents)" "$@"
+    else
+        echo "$version is left out, because the index does not have it."
+    fi
 done
 exit "$status"
