@@ -1,5 +1,7 @@
 """The suites of each tier. They are found in the tree, so a new one needs no entry here."""
 
+import json
+import subprocess
 from collections import Counter, defaultdict
 from dataclasses import dataclass
 from pathlib import Path
@@ -71,6 +73,16 @@ def python_suites() -> list[Suite]:
     ]
 
 
+def simulation_suites(program: str) -> list[Suite]:
+    """One for each scenario, because all together take longer than a suite may."""
+    usage = json.loads(subprocess.check_output([Path(program).with_name("simulator"), "--experimental-dump-help"]))
+    return [
+        Suite(f"simulation-{kind}/{scenario}", [*SIMULATE, scenario, *options], "heavy")
+        for kind, options in {"search": ["--seeds", "300"], "mutants": ["--mutants"]}.items()
+        for scenario in usage["command"]["arguments"][0]["allValues"]
+    ]
+
+
 def slow_suites(program: str) -> list[Suite]:
     holdfast = str(Path(program).with_name("holdfast"))
     return [
@@ -78,8 +90,7 @@ def slow_suites(program: str) -> list[Suite]:
         Suite("tests/alone", ["scripts/python-tests.sh", "--alone"], "alone", needs_tests=True),
         Suite("chaos-smoke", ["scripts/chaos.sh", "smoke", "--quiet"], "alone"),
         Suite("verify-holdfast", [holdfast, "verify", "--adapter", "holdfast"], "alone"),
-        Suite("simulation-search", [*SIMULATE, "--seeds", "300"], "heavy"),
-        Suite("simulation-mutants", [*SIMULATE, "--mutants"], "heavy"),
+        *simulation_suites(program),
         Suite("upgrade", ["scripts/test-upgrade.sh"], "heavy", needs_tests=True),
         Suite("api-docs", ["scripts/api-docs.sh", "--check"], "heavy"),
         Suite("other-servers", ["scripts/other-servers.sh", "short"], "heavy"),
