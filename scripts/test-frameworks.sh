@@ -17,7 +17,7 @@ if [[ "${1:-}" == --short ]]; then
     cells='kill_in_a_call' further=() covered="$(<"$tests/requirements.txt")"
     set -- "$tests/suite/test_table.py"
 else
-    cells='test' further=(llama-index-core llama-index-llms-openai 'langgraph-cli[inmem]') covered=''
+    cells='test' further=(llama-index-core llama-index-llms-openai 'langgraph-'{cli,api}'[inmem]') covered=''
     export HOLDFAST_ALL_CELLS=1
 fi
 (($# > 0)) || set -- "$tests"/{suite,grid} "$tests"/test_{openai,pydantic,langgraph,other,provider,web}*.py
