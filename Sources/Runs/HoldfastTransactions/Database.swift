@@ -34,7 +34,7 @@ public final class Database: Sendable {
         AgentRuns.register(committedRuns)
     }
 
-    /// Uses ``LibPQDriver``, which connects when it is first needed.
+    /// Uses libpq, and connects when the database is first needed.
     public convenience init(url: String, runs: AgentRuns, setup: Setup? = nil) throws(SQLError) {
         self.init(driver: try LibPQDriver(url: url), runs: runs, setup: setup)
     }
