@@ -26,8 +26,10 @@ enum ProcessFigures {
         return text.hasPrefix("socket:") || text.hasPrefix("pipe:") ? String(text.prefix { $0 != ":" }) : text
     }
 
-    /// Which kinds are more than before, and by how many.
+    /// Which kinds are more than before, and by how many. Timers are left out, because Dispatch opens one for each
+    /// clock when it first has to wait. An event loop that leaks still shows by its other descriptors.
     static func growth(since before: [String: Int]) -> [String: Int] {
-        descriptors.merging(before.mapValues { -$0 }, uniquingKeysWith: +).filter { $0.value > 0 }
+        descriptors.merging(before.mapValues { -$0 }, uniquingKeysWith: +)
+            .filter { $0.value > 0 && $0.key != "anon_inode:[timerfd]" }
     }
 }

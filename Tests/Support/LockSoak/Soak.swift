@@ -34,8 +34,6 @@ public struct Soak: Sendable {
         _ = try await LockCluster.initialize(setup, maximumTTL: SoakConfiguration.maximumTTL)
         let nodes = setup.nodes.map { RedisClient($0) }
         for node in nodes { try await node.ready(within: .seconds(20)) }
-        // Sleeping takes a descriptor once, for the process' timers.
-        try await runtime.sleep(for: .milliseconds(1))
         let before = ProcessFigures.descriptors
         report.note(before)
 
