@@ -70,7 +70,8 @@ class Service:
         assignments = [f"{name}={value}" for name, value in variables.items()]
         namespaces = ["nsenter", f"--net=/run/netns/{self.name}", "unshare", "--pid", "--mount-proc", "--kill-child"]
         volumes = [f"--volume={self.hosts}:/etc/hosts:ro", f"--volume={self.hosts.with_name('secrets')}:/secrets"]
-        run = ["buildah", "run", *volumes, self.container]
+        # Buildah mounts in any order, so its own /etc/hosts could hide ours.
+        run = ["buildah", "run", "--no-hosts", *volumes, self.container]
         return [*namespaces, *run, "env", *assignments, *command]
 
     def meets(self, condition):
