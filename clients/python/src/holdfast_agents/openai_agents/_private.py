@@ -18,7 +18,7 @@ from .._adapters.private_names import PrivateNames
 __all__ = [
     "_attach_normalized_usage", "_call_session_method", "_get_session_wrapper", "_response_usage_to_usage",
     "construct_type", "evaluate_function_tool_approval", "mcp_error_code", "result_is_error", "tool_execution",
-    "turn_input", "turn_preparation", "turn_resolution",
+    "turn_preparation", "turn_resolution",
 ]  # fmt: skip
 
 turn_input: ModuleType = getattr(run_internal, "turn_input", run_loop)
