@@ -18,8 +18,7 @@ struct JobBenchmark {
     private typealias Entry = (name: String, figures: FigureSet)
 
     func run() async throws -> ContestTable {
-        let server = cluster.stores[0]
-        let configuration = try RedisConfiguration(url: server.url)
+        let configuration = try RedisConfiguration(url: cluster.storeURLs[0])
         let control = RedisClient(configuration)
         // Redis rewrites its file when that has doubled: that would meet one contestant, and not another.
         try await control.send(RedisCommand("CONFIG", "SET", "auto-aof-rewrite-percentage", 0))
