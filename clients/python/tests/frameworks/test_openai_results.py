@@ -9,6 +9,8 @@ from agents import (
     AgentHooks,
     GuardrailFunctionOutput,
     InputGuardrailTripwireTriggered,
+    Model,
+    ModelResponse,
     OutputGuardrailTripwireTriggered,
     Runner,
     RunResult,
@@ -17,12 +19,14 @@ from agents import (
     SQLiteSession,
     ToolGuardrailFunctionOutput,
     ToolOutputGuardrailTripwireTriggered,
+    Usage,
     UserError,
     function_tool,
     input_guardrail,
     output_guardrail,
     tool_output_guardrail,
 )
+from openai.types.responses import ResponseFunctionToolCall
 from support import PATIENCE
 from test_openai_agents import PAY, calling, delegating, pay, payments, results  # noqa: F401
 
@@ -255,6 +259,27 @@ def test_the_sdks_approval_loop_pays_once(scripted, name, pay, payments, way):
     assert [asyncio.run(loop()) for _ in range(2)] == ["paid"] * 2 and payments == [1]
     with pytest.raises(hf.OtherRequest):
         asyncio.run(loop(RunState.reject))
+
+
+def test_a_model_that_the_sdk_chooses_before_an_approved_call_is_recorded(name, pay, payments):
+    """From version 0.32 on, the SDK does that when a change of the reasoning is staged."""
+
+    class Paying(Model):
+        async def get_response(self, *arguments, **options):
+            call = ResponseFunctionToolCall(type="function_call", name="pay", call_id="1", arguments='{"cents": 1}')
+            return ModelResponse([] if payments else [call], Usage(), None)
+
+        def stream_response(self, *arguments, **options):
+            raise NotImplementedError
+
+    agent = Agent("clerk", model=Paying(), tools=[function_tool(pay, needs_approval=True)])
+    state = DurableRunner(interruptions=True).run_sync(agent, "Pay.", id=name).to_state()
+    state.approve(*state.get_interruptions())
+    state.add_input([{"type": "configuration_update", "reasoning": {"experimental": {"persistent": {}}}}])
+    # This fails unless the request becomes a step.
+    with crash_at("model", "before"):
+        DurableRunner(interruptions=True).run_sync(agent, state, id=name)
+    assert payments == [1]
 
 
 def test_the_sdks_own_runner_skips_no_approval_in_silence(scripted, pay, payments):
