@@ -20,7 +20,11 @@ import Testing
 
     private func check(_ directory: String, isMoved: Bool, stepsBeforeKill: Int = 0) async throws {
         try await Sample.open(in: directory, isMoved: isMoved) { sample, pass in
-            for _ in 0..<stepsBeforeKill { #expect(try await !StoreFormat(sample.store, .standard).advance(by: 1)) }
+            let format = StoreFormat(sample.store, .standard)
+            // The sample of the last release may have nothing to migrate.
+            if stepsBeforeKill > 0, try await !format.advance(by: 0) {
+                for _ in 0..<stepsBeforeKill { #expect(try await !format.advance(by: 1)) }
+            }
             try await sample.checkTokenFile()
             try await sample.checkDocuments()
             try await sample.checkFacts()
