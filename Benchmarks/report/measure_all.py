@@ -64,8 +64,9 @@ def subjects(options: argparse.Namespace) -> dict[str, tuple[Callable[[], Any], 
     def synced_and_not(name: str, option: str, peers: Path) -> list[docs_page.Row]:
         subprocess.run([peers, "setup"], check=True)
         command = [*bench, name, option, peers, "--fsync"]
-        rows = (medians(f"{name}-{fsync}", name, *command, fsync) for fsync in ("always", "never"))
-        return docs_page.with_unsynced(*rows)
+        runs = (medians(f"{name}-{fsync}", name, *command, fsync) for fsync in ("always", "never"))
+        rows: list[docs_page.Row] = docs_page.with_unsynced(*runs)
+        return rows
 
     def locks() -> Any:
         return docs_page.locks(synced_and_not("locks", "--peers", PEERS / "run.sh"))

@@ -1,7 +1,8 @@
 public import HoldfastAgents
 
 extension Step {
-    /// A step whose arguments are recorded; see ``WorkflowRun/step(_:_:with:names:lookUp:limits:undoEffect:_:undo:)->_``.
+    /// A step whose arguments are recorded.
+    /// See ``WorkflowRun/step(_:_:with:names:lookUp:limits:undoEffect:_:undo:)->_``.
     /// - Throws: what the encoder of `arguments` throws.
     public init<Arguments: Codable & Sendable>(
         _ name: String, _ effect: ToolEffect = .unprotected(onUnknown: .askHuman), with arguments: Arguments,

@@ -56,7 +56,8 @@ public struct Soak: Sendable {
         try outcome.get()
         log.fill(&report)
 
-        let keys = Set((shared + owns).map { "holdfast:fence:\($0.text)" } + ["holdfast:node", "holdfast:node:addresses"])
+        let fences = (shared + owns).map { "holdfast:fence:\($0.text)" }
+        let keys = Set(fences + ["holdfast:node", "holdfast:node:addresses"])
         await look(for: &report, traces, nodes, keys, before)
         await locks.close()
         if await !holds({ ProcessFigures.growth(since: before).isEmpty && transport.streams == 0 }) {
