@@ -20,7 +20,7 @@ else
     cells='test' further=(llama-index-core llama-index-llms-openai 'langgraph-'{cli,api}'[inmem]') covered=''
     export HOLDFAST_ALL_CELLS=1
 fi
-(($# > 0)) || set -- "$tests"/{suite,grid} "$tests"/test_{openai,pydantic,langgraph,other,provider,web}*.py
+(($# > 0)) || set -- "$tests"/{suite,grid} "$tests"/test_{openai,pydantic,langgraph,other,provider,web,known_hooks}*.py
 
 # The packages, and the words in the names of their tests.
 declare -A drivers=([langgraph]=langgraph [openai-agents]=openai [pydantic-ai-slim]=pydantic)

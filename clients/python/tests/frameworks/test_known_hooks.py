@@ -69,7 +69,14 @@ OPENAI_AGENTS = {
 }
 LANGCHAIN = {
     RECORDED_ANSWER: ["wrap_tool_call"],
-    CHECKPOINTED: ["after_agent", "after_model", "before_agent", "before_model", "wrap_model_call"],
+    CHECKPOINTED: [
+        "after_agent",
+        "after_model",
+        "before_agent",
+        "before_model",
+        "tool_call_dependencies",
+        "wrap_model_call",
+    ],
 }
 FUNCTION_TYPE = re.compile("Callable|Callback|Extractor|Filter|Formatter|Function|Guardrail|Hooks|Mapper")
 
