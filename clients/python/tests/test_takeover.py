@@ -24,41 +24,36 @@ def hanging(launch, client, name):
     return start
 
 
-def kill(worker, child):
+def pause_and_kill_child(worker, child):
+    """A process has its files and connections until its last thread has ended, which can be well after its first."""
     worker.send_signal(signal.SIGSTOP)
     eventually(lambda: state(worker.pid) == "T")
     os.kill(child, signal.SIGKILL)
+    eventually(lambda: state(child) == "Z" and len(os.listdir(f"/proc/{child}/task")) == 1)
+
+
+def test_a_paused_worker_keeps_its_lock_and_a_dead_one_is_replaced_at_once(hanging, launch, client, effects, name):
+    worker, child = hanging(HOUR, "ends")
+    (path,) = [link.resolve() for link in Path(f"/proc/{child}/fd").iterdir() if "-workers-" in str(link.resolve())]
+    pause_and_kill_child(worker, child)
+    with path.open() as file, pytest.raises(BlockingIOError):
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
     worker.kill()
-    worker.wait()
-    eventually(lambda: state(child) in "ZX")
-
-
-def test_a_successor_goes_on_long_before_the_lease_ends(hanging, launch, client, effects, name):
-    kill(*hanging(HOUR, "ends"))
     launch(sys.executable, "mortal.py", name, HOUR)
     assert client.wait(name, timeout=PATIENCE).status == "completed"
     assert len(effects.lines("attempt")) == 2
 
 
-def test_a_paused_worker_whose_child_is_dead_keeps_its_lock(hanging):
-    worker, child = hanging(HOUR, "ends")
-    (path,) = [link.resolve() for link in Path(f"/proc/{child}/fd").iterdir() if "-workers-" in str(link.resolve())]
-    worker.send_signal(signal.SIGSTOP)
-    eventually(lambda: state(worker.pid) == "T")
-    os.kill(child, signal.SIGKILL)
-    eventually(lambda: state(child) in "ZX")
-    with path.open() as file, pytest.raises(BlockingIOError):
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-
-
-@pytest.mark.parametrize("then", ["looks up", "undoes"])
-def test_a_look_up_and_an_undo_wait_for_the_whole_lease(hanging, launch, client, effects, name, then):
-    kill(*hanging("8", then))
+@pytest.mark.parametrize(("then", "status"), [("looks up", "completed"), ("undoes", "failed")])
+def test_a_look_up_and_an_undo_wait_for_the_whole_lease(hanging, launch, client, effects, name, then, status):
+    worker, child = hanging("8", then)
+    pause_and_kill_child(worker, child)
+    worker.kill()
     job, queue = store("HMGET", f"rq:hf:run:{name}", "job", "queue")
     leases = store("-2", "ZRANGE", f"rq:lease:{queue}", "0", "-1", "WITHSCORES")
     (end,) = [float(score) for member, score in zip(leases[::2], leases[1::2], strict=True) if member.startswith(job)]
     launch(sys.executable, "mortal.py", name, HOUR)
-    client.wait(name, timeout=PATIENCE)
+    assert client.wait(name, timeout=PATIENCE).status == status
     (line,) = effects.lines("at ")
     assert float(line.split()[1]) >= end - 0.01
 
