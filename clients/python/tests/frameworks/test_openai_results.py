@@ -261,6 +261,27 @@ def test_the_sdks_approval_loop_pays_once(scripted, name, pay, payments, way):
         asyncio.run(loop(RunState.reject))
 
 
+@pytest.mark.parametrize("way", ["as input", "in a rejection", "in an inner agent's rejection"])
+def test_other_words_in_a_state_do_not_get_the_first_answer(scripted, name, pay, way):
+    scripted(lambda messages: delegating(messages) if messages[-1].text.endswith(".") else {"say": messages[-1].text})
+    agent, prompt = Agent("clerk", tools=[function_tool(pay, needs_approval=True)]), "Pay."
+    if "inner" in way:
+        agent, prompt = Agent("boss", tools=[agent.as_tool("clerk", "Pays.")]), "Go."
+
+    def answer(words):
+        state = DurableRunner(interruptions=True).run_sync(agent, prompt, id=name).to_state()
+        state.reject(*state.get_interruptions(), rejection_message=None if way == "as input" else words)
+        if way == "as input":
+            state.add_input(words)
+        return DurableRunner(interruptions=True).run_sync(agent, state, id=name).final_output
+
+    with crash_at("model", "before", occurrence=3 if "inner" in way else 2):
+        answer("too dear")
+    assert [answer("too dear") for _ in range(2)] == ["too dear"] * 2
+    with pytest.raises(hf.OtherRequest):
+        answer("too late")
+
+
 def test_a_model_that_the_sdk_chooses_before_an_approved_call_is_recorded(name, pay, payments):
     """From version 0.32 on, the SDK does that when a change of the reasoning is staged."""
 

@@ -39,7 +39,7 @@ from ._rejections import TRIPWIRES
 from ._result import Input, Result, SDKResult
 from ._scope import Scope, conversation_of, current_scope
 from ._session import RecordedSession
-from ._states import plain_input, run_id
+from ._states import requested_input, run_id
 from ._streamed import Reader, StreamedResult
 from ._summary import is_interrupted, restored_result, summary
 from ._table import checked_table, reachable
@@ -260,7 +260,7 @@ class DurableRunner:
     ) -> tuple[Order, GivenHistory | None]:
         """Also returns the history that the run's first execution must save."""
         ours: RunOptions = contract.run_options(given, on_busy=self._on_busy, client=self._client)
-        described: Any = shown(plain := plain_input(input))
+        described: Any = shown(plain := requested_input(input))
         if isinstance(input, RunState):
             call.lacking.append(INPUT)
         elif not isinstance(described, str):

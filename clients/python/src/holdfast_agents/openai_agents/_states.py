@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from agents import RunState, ToolApprovalItem
+from agents import RunContextWrapper, RunState, ToolApprovalItem
 from pydantic_core import to_jsonable_python
 
 from .._adapters.tool_steps import digest
@@ -21,12 +21,30 @@ def plain_input(input: Input) -> Any:
     }
 
 
+def requested_input(input: Input) -> Any:
+    """The plain input, and what the caller of a state tells the model. Other words make another request."""
+    if not isinstance(input, RunState):
+        return plain_input(input)
+    reasons: list[str | None] = [_rejection(input, item) for item in input.get_interruptions()]
+    words: dict[str, Any] = {"input": to_jsonable_python(input.pending_input), "rejections": reasons}
+    return plain_input(input) | {key: value for key, value in words.items() if any(value)}
+
+
 def _decision(state: RunState[Any], item: ToolApprovalItem) -> bool | None:
+    context, item = _deciding_context(state, item)
+    return context.is_tool_approved(item.name or "", item.call_id or "")
+
+
+def _rejection(state: RunState[Any], item: ToolApprovalItem) -> str | None:
+    context, item = _deciding_context(state, item)
+    return context.get_rejection_message(item.name or "", item.call_id or "", existing_pending=item)
+
+
+def _deciding_context(state: RunState[Any], item: ToolApprovalItem) -> tuple[RunContextWrapper[Any], ToolApprovalItem]:
     if (inner := state._find_nested_approval_state(item)) is not None:
-        return _decision(*inner)
-    context: Any = state._context
-    decision: bool | None = context.is_tool_approved(item.name or "", item.call_id or "")
-    return decision
+        return _deciding_context(*inner)
+    assert state._context is not None
+    return state._context, item
 
 
 def run_id(id: str, input: Input) -> str:
