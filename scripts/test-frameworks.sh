@@ -79,9 +79,10 @@ fi
 # The short form leaves out the versions between.
 [[ -z "$covered" ]] || exit "$status"
 minor() { sed -nE 's/^openai-agents==0\.([0-9]+).*/\1/p' <<<"$1"; }
+published="$("$directory/uv/bin/python" -m pip index versions openai-agents)"
 for ((between = $(minor "$oldest") + 1; between < $(minor "$newest"); between++)); do
     version="openai-agents==0.$between.*"
-    if uv pip compile - --python python3 --no-deps <<<"$version" >/dev/null; then
+    if grep -qE "[ ,]0\.$between\." <<<"$published"; then
         test_with between "$version" -k "$(selection openai-agents)" "$@"
     else
         echo "$version is left out, because the index does not have it."
