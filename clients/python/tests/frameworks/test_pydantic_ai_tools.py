@@ -4,16 +4,21 @@ import asyncio
 import uuid
 from dataclasses import dataclass, field
 
+import pydantic_ai
 import pytest
 from pydantic import BaseModel, Field, SecretStr, TypeAdapter
 from pydantic_ai import (
     Agent,
+    CallDeferred,
+    DeferredToolRequests,
+    DeferredToolResults,
     FunctionToolset,
     ModelResponse,
     ModelRetry,
     TextPart,
     Tool,
     ToolCallPart,
+    ToolDenied,
     ToolsetTool,
     WrapperToolset,
 )
@@ -21,10 +26,11 @@ from pydantic_ai.mcp import MCPToolset
 from pydantic_ai.models.function import FunctionModel
 from pydantic_ai.toolsets import DynamicToolset
 from suite.scene import serve_mcp
+from support import PATIENCE, worker
 from test_pydantic_ai import calling
 
 import holdfast_agents as hf
-from holdfast_agents.pydantic_ai import HoldfastDurability, run_sync
+from holdfast_agents.pydantic_ai import HoldfastDurability, run_sync, start_sync
 from holdfast_agents.testing import crash_at
 
 pytestmark = pytest.mark.usefixtures("cluster")
@@ -201,3 +207,50 @@ def test_an_exception_in_an_mcp_server_is_an_unknown_outcome(name, payments, beh
     toolset = MCPToolset(serve_mcp([pay]), id="bank", tool_error_behavior=behavior)
     agent = agent_with(calling("pay"), toolsets=[toolset])
     assert question_of(agent, name).reason == "unknown" and payments == [1]
+
+
+def deferring_agent():
+    def fetch() -> str:
+        raise CallDeferred
+
+    def answer(messages, info):
+        told = [str(part.content) for part in messages[-1].parts]
+        return ModelResponse([ToolCallPart("fetch", {}, "1") if len(messages) == 1 else TextPart(" ".join(told))])
+
+    options = {"output_type": [str, DeferredToolRequests], "capabilities": [HoldfastDurability(stream_tokens=False)]}
+    return Agent(FunctionModel(answer), name="a", tools=[fetch], **options)
+
+
+@pytest.mark.parametrize(
+    ("kind", "result"),
+    [
+        ("calls", str),
+        ("calls", lambda words: b"\xff" + words.encode()),
+        ("calls", ModelRetry),
+        ("calls", lambda words: pydantic_ai.RetryPromptPart(words)),
+        ("approvals", ToolDenied),
+        ("approvals", lambda words: ToolDenied() if words == "full" else True),
+    ],
+)
+@pytest.mark.filterwarnings("ignore:.RetryPromptPart. is deprecated")
+def test_other_results_of_deferred_calls_do_not_get_the_first_answer(name, kind, result):
+    agent = deferring_agent()
+    history = run_sync(agent, "Fetch.", id=name).all_messages()
+
+    def answer(words):
+        results = DeferredToolResults(**{kind: {"1": result(words)}})
+        return run_sync(agent, id=f"{name}-2", message_history=history, deferred_tool_results=results).output
+
+    with crash_at("model", "before"):
+        answer("full")
+    assert answer("full") == answer("full") != ""
+    with pytest.raises(hf.OtherRequest):
+        answer("empty")
+
+
+def test_a_worker_gets_a_prompt_beside_the_results_of_deferred_calls(name):
+    agent, results = deferring_agent(), DeferredToolResults(calls={"1": "full"})
+    history = run_sync(agent, "Fetch.", id=name).all_messages()
+    with worker(agent):
+        run = start_sync(agent, "Go on.", message_history=history, deferred_tool_results=results)
+        assert run.result(timeout=PATIENCE).output == "full Go on."

@@ -18,13 +18,14 @@ from pydantic_ai import (
     UsageLimits,
     UserPromptPart,
 )
+from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
 from .._adapters.conversation import input_text
 from .._adapters.given_history import GivenHistory, given_history, sharing_thread
 from .._adapters.stored_calls import INPUT, StoredCall
-from .._adapters.tool_steps import shown
+from .._adapters.tool_steps import digest, shown
 from .._client.options import RunOptions
 from ._history import HISTORY, NAMESPACE, dumped
 from ._tokens import ignore_events
@@ -38,6 +39,25 @@ _CLASSES: dict[str, type] = {
 }
 
 
+def requested_input(prompt: Any, options: Mapping[str, Any]) -> Any:
+    """The run's input. Other results of deferred calls make another request, as another prompt does."""
+    plain: Any = shown(to_jsonable_python(prompt, bytes_mode="base64"))
+    if (results := options.get("deferred_tool_results")) is None:
+        return plain
+    # A RetryPromptPart also has the time of its creation and a random id.
+    calls: dict[str, Any] = {
+        id: one.content if getattr(one, "part_kind", None) == "retry-prompt" else one
+        for id, one in results.calls.items()
+    }
+    given: Any = to_jsonable_python([results.approvals, calls], bytes_mode="base64", fallback=_described)
+    return {"prompt": plain, "deferred_tool_results": digest(given)}
+
+
+def _described(value: object) -> str:
+    """The text of another object may have its address, which differs in each process."""
+    return repr(value) if isinstance(value, Exception) else type(value).__name__
+
+
 def stored_call(
     prompt: Any, options: Mapping[str, Any], run: RunOptions, is_started: bool
 ) -> tuple[StoredCall, GivenHistory | None]:
@@ -49,7 +69,7 @@ def stored_call(
         # Its messages are stored as any other history.
         given |= {HISTORY: whole.messages, "conversation": copy.copy(whole)}
         given["conversation"].messages = []
-    if not isinstance(prompt, str) or shown(prompt) is not prompt:
+    if not isinstance(prompt, str) or requested_input(prompt, options) != prompt:
         given[INPUT] = prompt
     history: GivenHistory | None = None
     thread: str | None = sharing_thread(run, is_started)

@@ -12,7 +12,6 @@ from typing import Any, TypeVar
 from pydantic import TypeAdapter
 from pydantic_ai import AgentRunResult, UserContent, UserError
 from pydantic_ai.agent import AbstractAgent
-from pydantic_core import to_jsonable_python
 
 import holdfast_agents as hf
 
@@ -23,12 +22,12 @@ from .._adapters.kept_state import KeptState
 from .._adapters.pages import PAGE, Start, Turn, factories_of, page_agent
 from .._adapters.served import workflow_of
 from .._adapters.stored_calls import Factory, StoredCall
-from .._adapters.tool_steps import shown, wait_for
+from .._adapters.tool_steps import wait_for
 from .._blocking import finish
 from .._client.options import Definition, Order, RunOptions
 from .._execution.recording import setting
 from ..web._turns import take_turn
-from ._arguments import FRAMEWORK, restored_arguments, stored_call
+from ._arguments import FRAMEWORK, requested_input, restored_arguments, stored_call
 from ._durability import HoldfastDurability
 from ._history import HISTORY, ThreadTurn, dumped, turns_before
 from ._outputs import restored_output, stored_output
@@ -207,7 +206,7 @@ def _order(
     inspect.signature(agent.run).bind(prompt, **options)  # An unknown option must not leave a failed run behind.
     ours = replace(ours, thread=ours.thread or options.get("conversation_id"))
     call, history = stored_call(prompt, options, ours, is_started)
-    return durable.order(call, shown(to_jsonable_python(prompt, bytes_mode="base64")), ours), history
+    return durable.order(call, requested_input(prompt, options), ours), history
 
 
 async def _start(agent: AbstractAgent[Any, Any], prompt: Any, given: dict[str, Any], blocks: bool) -> hf.RunHandle[Any]:
