@@ -2,6 +2,10 @@ import asyncio
 import subprocess
 import sys
 import uuid
+from dataclasses import dataclass
+from datetime import date
+from decimal import Decimal
+from enum import Enum
 
 import pytest
 from graphs import calling, chain
@@ -130,6 +134,28 @@ def test_a_command_is_applied_once_and_answers_one_interrupt_despite_a_crash(con
     for _ in range(2):
         assert graph.invoke(command, config, id=name)["__interrupt__"][0].value == "second?"
     assert graph.invoke(Command(resume="no"), config) == {"log": ["update", "yes", "no"]}
+
+
+@dataclass
+class Refund:
+    amount: Decimal
+
+
+class Verdict(Enum):
+    APPROVE = 1
+    DENY = 2
+
+
+@pytest.mark.parametrize(
+    "answer", [Verdict, lambda n: Refund(Decimal(n)), lambda n: {"on": [date(2027, 1, n)]}, lambda n: uuid.UUID(int=n)]
+)
+def test_another_answer_to_an_interrupt_does_not_get_the_first_result(config, name, answer):
+    graph = durable(chain(("ask", lambda state: {"log": [str(interrupt("Which?"))]})))
+    graph.invoke({"log": []}, config)
+    for _ in range(2):
+        assert graph.invoke(Command(resume=answer(1)), config, id=name) == {"log": [str(answer(1))]}
+    with pytest.raises(hf.OtherRequest):
+        graph.invoke(Command(resume=answer(2)), config, id=name)
 
 
 def test_a_stream_that_is_left_continues(config, name):
