@@ -69,7 +69,7 @@ def stored_call(
         # Its messages are stored as any other history.
         given |= {HISTORY: whole.messages, "conversation": copy.copy(whole)}
         given["conversation"].messages = []
-    if not isinstance(prompt, str) or requested_input(prompt, options) != prompt:
+    if not isinstance(prompt, str) or shown(prompt) is not prompt or "deferred_tool_results" in given:
         given[INPUT] = prompt
     history: GivenHistory | None = None
     thread: str | None = sharing_thread(run, is_started)
