@@ -115,7 +115,11 @@ import Testing
         defer { folder.remove() }
         let file = folder.path + "/clerk.yml"
         try Self.script.write(toFile: folder.path + "/script.json", atomically: true, encoding: .utf8)
-        try await LocalCluster.start(ClusterConfiguration(nodes: 1, directory: folder.path + "/.holdfast")).stop()
+        let configuration = ClusterConfiguration(nodes: 1, directory: folder.path + "/.holdfast")
+        let new = try await LocalCluster.start(configuration)
+        // A node that has restarted before it is prepared waits a minute for leases that it may have forgotten.
+        try await new.prepareLocks(isNew: true)
+        await new.stop()
         func run() async throws -> Invocation {
             try await Invocation.run(["agent", "run", file, "go"], in: folder.path)
         }
@@ -128,9 +132,7 @@ import Testing
             .replacing("effect: pure", with: "approve: always").write(toFile: file, atomically: true, encoding: .utf8)
         let down = try await run()
         #expect(down.status == .exited(69) && down.error.contains("is down; start it with"), "\(down.error)")
-        let cluster = try await LocalCluster.start(
-            ClusterConfiguration(nodes: 1, directory: folder.path + "/.holdfast"))
-        try await cluster.prepareLocks(isNew: true)
+        let cluster = try await LocalCluster.start(configuration)
         let waiting = try await run()
         #expect(waiting.status == .exited(77))
         #expect(waiting.error.contains("use 'holdfast agent approve"), "\(waiting.error)")
