@@ -9,8 +9,10 @@ cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
 # SwiftPM compiles the manifests of all packages again when a variable changes, and these depend on the caller.
 unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES MFLAGS MAKE_TERMERR MAKE_TERMOUT OLDPWD SHLVL
-unset PYTHONDONTWRITEBYTECODE PYTHONPYCACHEPREFIX
+unset HOLDFAST_SLOW_TESTS PYTHONDONTWRITEBYTECODE PYTHONPYCACHEPREFIX
 export HOLDFAST_SIMULATOR=1
+# The compiler is quicker with its heap in huge pages.
+export GLIBC_TUNABLES="${GLIBC_TUNABLES-glibc.malloc.hugetlb=1}"
 
 if [[ -n "${HOLDFAST_BUILD_FLAGS+set}" ]]; then
     read -ra flags <<<"$HOLDFAST_BUILD_FLAGS"
