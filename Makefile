@@ -198,6 +198,7 @@ record-release: setup ## record the interface of this commit and a sample of its
 	@HOLDFAST_RECORD_RELEASE="$(or $(RELEASE),$(error name the release: RELEASE=…))" \
 		$(MAKE) --no-print-directory check-released
 	@cp Sources/Hosts/HoldfastCommands/VERSION Tests/Released/Interface/VERSION
+	@echo "$(RELEASE)" >Tests/Released/Interface/SAMPLES
 
 compare-rq: setup-tools ## the same kills and freezes to workers of Python's rq and to ours, in one table
 	@scripts/venv.sh rq

@@ -16,7 +16,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from . import lanes, tally
-from .catalog import SHORT_LIST, Suite, slow_suites, usual_suites
+from .catalog import SHORT_LIST, Suite, newest_release_suite, slow_suites, usual_suites
 from .orphans import OUTSIDE_CI, orphans
 
 LOGS: Path = Path(".build/suite-logs")
@@ -79,7 +79,7 @@ def usual(options: argparse.Namespace) -> int:
 def short(options: argparse.Namespace) -> int:
     suites = slow_suites(options.program)
     alone = [suite for suite in suites if suite.lane == "alone"]
-    return run(alone + chosen(suites, SHORT_LIST), "scripts/test.sh --slow", options.minutes)
+    return run([*alone, newest_release_suite(), *chosen(suites, SHORT_LIST)], "scripts/test.sh --slow", options.minutes)
 
 
 def slow(options: argparse.Namespace) -> int:

@@ -12,8 +12,11 @@ PYTHON_TESTS: Path = Path("clients/python/tests")
 PYTHON_PARTS: int = 6
 """Each part of the usual Python tests starts its own servers, and short parts keep all lanes busy."""
 
-SHORT_LIST: tuple[str, ...] = ("tests/frameworks/test_released", "tests/frameworks/test_do", "LuaTests.")
-"""CI runs the slow suites whose names contain one of these, and all that run alone."""
+SHORT_LIST: tuple[str, ...] = ("tests/frameworks/test_do", "LuaTests.")
+"""CI runs the slow suites whose names contain one of these, all that run alone, and `newest_release_suite`."""
+
+NEWEST_SAMPLES: Path = Path("Tests/Released/Interface/SAMPLES")
+"""`make record-release` writes the name of the release's folder here."""
 
 SIMULATE: list[str] = ["scripts/simulate.sh", "--built", "--jobs", "1"]
 
@@ -60,7 +63,7 @@ def tagged_suites(program: str) -> list[Suite]:
 def python_suites() -> list[Suite]:
     """The import of the frameworks takes seconds, so their files share a process if their names begin alike.
 
-    Those of the releases mostly wait, and CI runs them last, so they are spread over the lanes.
+    Those of the releases take minutes each, so they are spread over the lanes.
     """
     groups: dict[str, list[Path]] = defaultdict(list)
     for path in sorted(PYTHON_TESTS.rglob("test_*.py")):
@@ -71,6 +74,14 @@ def python_suites() -> list[Suite]:
         Suite(name, ["scripts/python-tests.sh", "--slow", *(str(path.resolve()) for path in paths)], "heavy")
         for name, paths in groups.items()
     ]
+
+
+def newest_release_suite() -> Suite:
+    """Each release adds over a minute of Python's samples, so CI opens only those of the newest."""
+    name = "tests/frameworks/test_released"
+    files = [str(path.resolve()) for path in sorted(PYTHON_TESTS.parent.glob(f"{name}_*.py"))]
+    command = ["scripts/python-tests.sh", "--slow", *files, "-k", NEWEST_SAMPLES.read_text().strip()]
+    return Suite(name, command, "heavy", needs_tests=True)
 
 
 def simulation_suites(program: str) -> list[Suite]:
