@@ -20,7 +20,7 @@ NAME = Chairs
 PREFIX ?= /usr/local
 DESTDIR ?=
 # Of make test-release. test-install makes the packages.
-PARTS ?= test-slow test-pythons test-frameworks other-locks test-service test-small-lock \
+PARTS ?= test-slow test-first-steps test-pythons test-frameworks other-locks test-service test-small-lock \
 	test-costs test-install test-docker
 # `make` lists these.
 EVERYDAY := demo build check test-core test-quick test test-python format docs bench package clean targets
@@ -84,7 +84,7 @@ test-slow: setup ## all slow suites: chaos, sweeps, the upgrade, a browser, othe
 	@scripts/test.sh --slow
 
 .PHONY: test-slow-short
-test-slow-short: setup-test setup-tools ## the slow suites of CI: chaos, verify, released data; fails after MINUTES=20
+test-slow-short: setup-test setup-tools ## the slow suites of CI: chaos, timing, released data; fails after MINUTES=20
 	@scripts/test.sh --short --minutes $(MINUTES)
 
 .PHONY: test-core

@@ -1,8 +1,15 @@
 #!/usr/bin/env bash
 # Follows a new user's first steps on the newest Python: the README's `pip install .`, its examples, and the first
 # example of each framework. The install reuses the build of `make test`. Arguments go to pytest.
+#
+# --short leaves out the README's commands that break servers, which take minutes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+left_out=short
+if [[ "${1:-}" == --short ]]; then
+    left_out=whole
+    shift
+fi
 environment="$PWD/.build/first-steps"
 python="$PWD/.build/newest-python/bin/python"
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=''
@@ -25,7 +32,7 @@ grep -hE '^(lang|openai|pydantic-ai|pottery|pytest|redis)' clients/python/tests/
 read -ra words < <(grep '^pip install \. ' README.md)
 "${words[@]}" pydantic-ai-slim openai-agents --quiet --no-compile --constraint "$environment/versions.txt"
 
-pytest --quiet -p no:cacheprovider Tests/Project/FirstSteps "$@"
+pytest --quiet -p no:cacheprovider Tests/Project/FirstSteps -k "not [$left_out]" "$@"
 cd clients/python
 HOLDFAST_PROGRAM="$environment/bin/holdfast" pytest --quiet tests/test_annotations.py \
     tests/frameworks/test_{tool_hints,framework_docs}.py \

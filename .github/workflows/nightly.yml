@@ -27,7 +27,7 @@ jobs:
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make test-slow
+      - run: make --keep-going test-slow test-first-steps
       - uses: actions/upload-artifact@v4
         if: failure()
         with:

@@ -13,7 +13,7 @@ PYTHON_PARTS: int = 6
 """Each part of the usual Python tests starts its own servers, and short parts keep all lanes busy."""
 
 SHORT_LIST: tuple[str, ...] = ("tests/frameworks/test_do", "LuaTests.")
-"""CI runs the slow suites whose names contain one of these, all that run alone, and `newest_release_suite`."""
+"""CI runs the slow suites whose names contain one of these, the tests that run alone, and `newest_release_suite`."""
 
 NEWEST_SAMPLES: Path = Path("Tests/Released/Interface/SAMPLES")
 """`make record-release` writes the name of the release's folder here."""

@@ -30,7 +30,8 @@ def run(tmp_path):
     run("holdfast cluster down", status=None)
 
 
-def test_each_example_works_after_those_above_it(run, tmp_path):
+@pytest.mark.parametrize("breaks_servers", [False, True], ids=["short", "whole"])
+def test_each_example_works_after_those_above_it(breaks_servers, run, tmp_path):
     assert len(EXAMPLES) == README.count("```py")
     for name, _, code in EXAMPLES:
         (tmp_path / name).write_text(code)
@@ -40,10 +41,11 @@ def test_each_example_works_after_those_above_it(run, tmp_path):
     assert run(agent) == "refunding order 7\nDone.\nDone.\n"
     assert run(clerks) == "the order has changed\nrefunds: 1\n"
     assert "RaceFound: Expired lease" in run(race, status=1)
-    *_, benchmark = [run(line) for line in COMMANDS.splitlines()]
-    page = (tmp_path / "locks.html").read_text()
-    assert all(name in page for name in ("redis-py", "pottery", "holdfast"))
-    assert "without optimisation" in benchmark and "without optimisation" in page
+    if breaks_servers:
+        *_, benchmark = [run(line) for line in COMMANDS.splitlines()]
+        page = (tmp_path / "locks.html").read_text()
+        assert all(name in page for name in ("redis-py", "pottery", "holdfast"))
+        assert "without optimisation" in benchmark and "without optimisation" in page
 
     assert run(agent) == "Done.\nDone.\n"
     assert run(clerks) == "the order has changed\nrefunds: 1\n"
