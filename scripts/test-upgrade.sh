@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Follows the upgrade steps of CHANGELOG.md from 0.8.0, with its real program and Python package.
+# Follows the upgrade steps of CHANGELOG.md from 0.9.0, with its real program and Python package.
 # It builds that program from git, which takes some minutes once, or uses RELEASED_PROGRAM.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-commit=4177e9be
+commit=48a7322a
 release="$PWD/.build/release-$commit"
 if [[ ! -d "$release" ]]; then
     rm -rf "$release.new"

@@ -1,4 +1,4 @@
-"""Follows "Upgrade from 0.8.0" in CHANGELOG.md step by step, with runs that wait."""
+"""Follows "Upgrade from 0.9.0" in CHANGELOG.md step by step, with runs that wait."""
 
 import json
 import os
@@ -43,18 +43,16 @@ class Release:
 
 
 class Installation:
-    """A shop on 0.8.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
+    """A shop on 0.9.0. The methods in `STEPS` upgrade it, and check what the changelog says about their step."""
 
     def __init__(self, folder, postgres, stack, is_local, has_archive):
         self.folder = folder
         self.postgres = postgres
         self.stack = stack
-        self.is_local = is_local
         self.has_archive = has_archive
         released = os.environ["RELEASED_PROGRAM"]
         directory = ("--dir", folder / "cluster")
-        self.cluster_up = ("cluster", "up", "--nodes", "3", "--json", *directory)
-        cluster = json.loads(subprocess.check_output([released, *self.cluster_up]))
+        cluster = json.loads(subprocess.check_output([released, "cluster", "up", "--nodes", "3", "--json", *directory]))
         stack.callback(subprocess.run, [os.environ["HOLDFAST_PROGRAM"], "cluster", "down", *directory], check=True)
         self.servers = {
             "HOLDFAST_STORE": cluster["stores"][0],
@@ -66,7 +64,7 @@ class Installation:
         }
         self.old = Release(released, os.environ["RELEASED_PACKAGE"], self.servers)
         self.new = Release(os.environ["HOLDFAST_PROGRAM"], os.environ["PYTHONPATH"], self.servers)
-        assert self.old.holdfast("--version").startswith("0.8.0")
+        assert self.old.holdfast("--version").startswith("0.9.0")
 
     def database(self, name, role="postgres"):
         with self.postgres.connect() as connection:
@@ -117,23 +115,10 @@ class Installation:
             assert "ended" in self.new.output(*dump)
         assert "holdfast.keys" in self.new.output(self.postgres.programs / "pg_dump", self.url("shop"))
 
-    def repair_store(self):
-        """Pastes the commands that the doctor prints. A local cluster is converted in a later step."""
-        with pytest.raises(AssertionError, match="takes no new work") as refusal:
-            self.new.holdfast("doctor", "--fail-on", "error", "--json")
-        if not self.is_local:
-            self.new.output("sh", "-c", re.search(r"`(redis-cli .*?)`", str(refusal.value))[1])
-
-    def add_replicas(self):
-        """The shop's store has no replica, so no client may wait for one."""
-        assert self.new.python("client.info('person').status") == "waiting"
-
     def adapt(self):
         """The shop needs no change, and the new package must load it without a warning."""
         self.new.output(sys.executable, "-W", "error", "-c", "import shop")
         self.new.output(sys.executable, "-m", "holdfast_agents.replay", "shop", "--ignore", "lend")
-        with pytest.raises(AssertionError, match="workers of an earlier release still use the store"):
-            self.new.holdfast("enqueue", "default", "echo", "--store", self.servers["HOLDFAST_STORE"] + "?crash=accept")
         # The check must not have upgraded anything under the processes that still run.
         assert self.old.python("client.handle('ended').result(60)") == "ended"
 
@@ -141,12 +126,6 @@ class Installation:
         assert not self.new.python("is_first('deposit')")
         with pytest.raises(AssertionError, match="VersionMismatch"):
             Release(self.old.program, os.environ["PYTHONPATH"], self.servers).python("client.info('person')")
-
-    def restart_cluster(self):
-        if self.is_local:
-            cluster = json.loads(self.new.holdfast(*self.cluster_up))
-            self.new.variables |= {"HOLDFAST_STORE": cluster["stores"][0], "HOLDFAST_NODES": ",".join(cluster["nodes"])}
-            assert "NOAUTH" in self.new.output("redis-cli", "-u", self.servers["HOLDFAST_STORE"], "PING")
 
     def start(self):
         self.new.holdfast("doctor", "--fail-on", "error")
@@ -174,19 +153,16 @@ class Installation:
 
 STEPS = {
     "Back up your data": Installation.back_up,
-    "Let the store keep its writes": Installation.repair_store,
-    "Give a replicated store two replicas": Installation.add_replicas,
-    "Adapt your programs": Installation.adapt,
+    "Check your programs": Installation.adapt,
     "Stop every process of Holdfast": Installation.stop,
     "Install the program, and then the Python package": Installation.install,
-    "Restart each local cluster": Installation.restart_cluster,
     "Run `holdfast doctor`, and start the processes": Installation.start,
 }
 
 
 def steps_in_changelog():
     text = (HERE.parents[2] / "CHANGELOG.md").read_text()
-    section = text.partition("### Upgrade from 0.8.0")[2].partition("###")[0]
+    section = text.partition("### Upgrade from 0.9.0")[2].partition("###")[0]
     return re.findall(r"^\d+\. \*\*(.+?)\.?\*\*", section, re.MULTILINE)
 
 
