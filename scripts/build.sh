@@ -7,9 +7,6 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 swift="${SWIFT:-swift}"
-# SwiftPM compiles the manifests of all packages again when a variable changes, and these depend on the caller.
-unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES MFLAGS MAKE_TERMERR MAKE_TERMOUT OLDPWD SHLVL
-unset HOLDFAST_SLOW_TESTS PYTHONDONTWRITEBYTECODE PYTHONPYCACHEPREFIX
 export HOLDFAST_SIMULATOR=1
 # The compiler is quicker with its heap in huge pages.
 export GLIBC_TUNABLES="${GLIBC_TUNABLES-glibc.malloc.hugetlb=1}"
