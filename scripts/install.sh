@@ -1,12 +1,18 @@
 #!/usr/bin/env bash
 # Installs a program that is built, with its manual, completions and services. The packages are made from the same tree.
 #
-#   scripts/install.sh PROGRAM PREFIX [DESTDIR]
+#   scripts/install.sh [--for-wheel] PROGRAM PREFIX [DESTDIR]
 #
+# --for-wheel leaves out the manual and the completions, which a wheel has no place for.
 # HOLDFAST_COMMIT says what PROGRAM was built from where git cannot.
 set -euo pipefail
+with_help=yes
+if [[ "${1:-}" == --for-wheel ]]; then
+    with_help=no
+    shift
+fi
 if (($# < 2 || $# > 3)); then
-    sed -n '2,6s/^# \{0,1\}//p' "$0" >&2
+    sed -n '2,7s/^# \{0,1\}//p' "$0" >&2
     exit 2
 fi
 program="$(realpath "$1")" prefix="${2%/}" destination="${3:-}"
@@ -45,16 +51,18 @@ put() { # mode, file, where below the prefix
 }
 put 755 "$work/holdfast" bin/holdfast
 
-"$work/holdfast" --generate-completion-script bash | sed '1{/^#!/d}' >"$work/bash"
-"$work/holdfast" --generate-completion-script zsh >"$work/zsh"
-"$work/holdfast" --generate-completion-script fish >"$work/fish"
-put 644 "$work/bash" share/bash-completion/completions/holdfast
-put 644 "$work/zsh" share/zsh/site-functions/_holdfast
-put 644 "$work/fish" share/fish/vendor_completions.d/holdfast.fish
+if [[ "$with_help" == yes ]]; then
+    "$work/holdfast" --generate-completion-script bash | sed '1{/^#!/d}' >"$work/bash"
+    "$work/holdfast" --generate-completion-script zsh >"$work/zsh"
+    "$work/holdfast" --generate-completion-script fish >"$work/fish"
+    put 644 "$work/bash" share/bash-completion/completions/holdfast
+    put 644 "$work/zsh" share/zsh/site-functions/_holdfast
+    put 644 "$work/fish" share/fish/vendor_completions.d/holdfast.fish
 
-"$work/holdfast" --experimental-dump-help >"$work/help.json"
-python3 packaging/manual.py "$("$work/holdfast" --version)" <"$work/help.json" >"$work/holdfast.1"
-put 644 "$work/holdfast.1" share/man/man1/holdfast.1
+    "$work/holdfast" --experimental-dump-help >"$work/help.json"
+    python3 packaging/manual.py "$("$work/holdfast" --version)" <"$work/help.json" >"$work/holdfast.1"
+    put 644 "$work/holdfast.1" share/man/man1/holdfast.1
+fi
 
 for service in packaging/systemd/*.service; do
     sed "s|@bin@|$prefix/bin|" "$service" >"$work/service"

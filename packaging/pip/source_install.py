@@ -69,7 +69,7 @@ def compiled_program() -> Iterator[None]:
     get_requires_for_build_wheel()
     run("scripts/build.sh", "--product", "holdfast")
     with tempfile.TemporaryDirectory(prefix="holdfast-wheel-") as prefix:
-        run("scripts/install.sh", ".build/debug/holdfast", prefix)
+        run("scripts/install.sh", "--for-wheel", ".build/debug/holdfast", prefix)
         os.environ["HOLDFAST_WHEEL_PROGRAM"] = f"{prefix}/bin/holdfast"
         yield
 
