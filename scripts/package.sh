@@ -43,7 +43,7 @@ archive="dist/holdfast-$version-linux-$architecture.tar.gz"
     tar --create --directory "$work/archive/usr/local" --files-from - --owner 0 --group 0 --numeric-owner \
         --mtime "@$SOURCE_DATE_EPOCH" | gzip -9n >"$archive"
 
-scripts/python-packages.sh .build/wheel-venv hatchling==1.33.0
+scripts/python-packages.sh .build/wheel-venv hatchling==1.33.0 pip
 HOLDFAST_WHEEL_PROGRAM="$work/archive/usr/local/bin/holdfast" HOLDFAST_WHEEL_PLATFORM="manylinux_${glibc/./_}" \
     .build/wheel-venv/bin/pip --quiet --disable-pip-version-check wheel --no-index --no-build-isolation \
     --wheel-dir dist ./clients/python

@@ -26,23 +26,19 @@ fi
 declare -A drivers=([langgraph]=langgraph [openai-agents]=openai [pydantic-ai-slim]=pydantic)
 frameworks="($(IFS='|' && echo "${!drivers[*]}"))"
 
-# Unlike pip, uv can look for the oldest versions.
-scripts/python-packages.sh "$directory/uv" uv==0.14.0
-uv() { "$directory/uv/bin/uv" --quiet --system-certs "$@"; }
-
 # Prints NAME==VERSION for each framework.
 versions() {
     grep -oE "\"${frameworks}[<>=][^\"]*" clients/python/pyproject.toml | tr -d '"' |
-        uv pip compile - --python python3 --resolution "$1" | grep -E "^$frameworks=="
+        scripts/uv.sh pip compile - --python python3 --resolution "$1" | grep -E "^$frameworks=="
 }
 
 # Makes the environment $1 with the versions $2. The tests' other packages are the newest that fit those.
 install() {
-    uv venv --allow-existing --python python3 "$directory/$1"
+    scripts/uv.sh venv --allow-existing --python python3 "$directory/$1"
     {
         printf '%s\n' "$2" "${further[@]}"
         sed -E '/^#/d; s/==.*//' clients/python/tests/requirements.txt clients/python/tests/frameworks/requirements.txt
-    } | uv pip install --exact --upgrade --python "$directory/$1/bin/python" --requirement -
+    } | scripts/uv.sh pip install --exact --upgrade --python "$directory/$1/bin/python" --requirement -
 }
 
 oldest="$(versions lowest-direct)"
@@ -79,7 +75,7 @@ fi
 # The short form leaves out the versions between.
 [[ -z "$covered" ]] || exit "$status"
 minor() { sed -nE 's/^openai-agents==0\.([0-9]+).*/\1/p' <<<"$1"; }
-published="$("$directory/uv/bin/python" -m pip index versions openai-agents)"
+published="$(python3 -m pip index versions openai-agents)"
 for ((between = $(minor "$oldest") + 1; between < $(minor "$newest"); between++)); do
     version="openai-agents==0.$between.*"
     if grep -qE "[ ,]0\.$between\." <<<"$published"; then
