@@ -88,9 +88,10 @@ fi
 
 if [[ "$level" != program && "$level" != python ]]; then
     has make || missing+=(make)
-    # Both check the model of the lock protocol, see docs/model.
+    # These check the model of the lock protocol, see docs/model.
     has spin || missing+=(spin)
     has gcc || missing+=(gcc)
+    has tcc || missing+=(tcc)
     has openssl || missing+=(openssl) # makes the certificates of the TLS tests
 fi
 

@@ -279,9 +279,9 @@ reads-no-first-look  | long  | cheap      | -DNO_FIRST_LOOK
 reads-new-epoch      | long  | cheap      | -DEXACT -DWHOLE -DNEW_EPOCH
 "
 
-for tool in spin gcc; do
+for tool in spin gcc tcc; do
     if ! command -v "$tool" >/dev/null; then
-        echo "model: $tool is missing. Install it with: sudo apt-get install --yes --no-install-recommends spin gcc" >&2
+        echo "model: $tool is missing. Install it with: sudo apt-get install --yes --no-install-recommends $tool" >&2
         exit 1
     fi
 done
@@ -322,13 +322,13 @@ model() { # name of a variant
 
 # Builds the verifier of some definitions in a directory of its own. It keeps every state whole: no hash stands for it.
 build() { # directory, definitions, further flags of the compiler, model
-    local optimise=-O1 # small searches end sooner than a better optimised verifier is compiled
-    [[ ! "$2" =~ A=3|N=5|FORGETS=2|AHEAD\ |EXTENDS=2|(EXTENDS|DROPS)=1\ -D(FORGETS|EXTENDS) ]] || optimise=-O2
-    [[ "${which:-}" != short ]] || optimise=-O0
+    local compiler='gcc -O1' # small searches end sooner than a better optimised verifier is compiled
+    [[ ! "$2" =~ A=3|N=5|FORGETS=2|AHEAD\ |EXTENDS=2|(EXTENDS|DROPS)=1\ -D(FORGETS|EXTENDS) ]] || compiler='gcc -O2'
+    [[ "${which:-}" != short ]] || compiler=tcc # it compiles twenty times as fast as gcc -O0
     mkdir -p "$1"
     cp common.pml "$4" "$1"
     # shellcheck disable=SC2086
-    (cd "$1" && spin -a $2 "$4" && gcc $optimise -w -DSAFETY -DNOFAIR -DMEMLIM=6000 $3 -o pan pan.c) \
+    (cd "$1" && spin -a $2 "$4" && $compiler -w -DSAFETY -DNOFAIR -DMEMLIM=6000 $3 -o pan pan.c) \
         >"$1/build" 2>&1
 }
 
