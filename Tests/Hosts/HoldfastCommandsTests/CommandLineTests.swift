@@ -40,15 +40,7 @@ struct CommandLineTests {
     }
 
     @Test func noUsageLineRepeatsAWord() async throws {
-        struct Part: Decodable {
-            var commandName: String
-            var subcommands: [Part]?
-
-            var paths: [[String]] { [[commandName]] + (subcommands ?? []).flatMap(\.paths).map { [commandName] + $0 } }
-        }
-        struct Dump: Decodable { var command: Part }
-        let dump = try await holdfast("--experimental-dump-help")
-        let paths = try JSONDecoder().decode(Dump.self, from: Data(dump.output.utf8)).command.paths
+        let paths = try await CommandDescription.holdfast.value.paths
         #expect(paths.count > 50 && paths.filter { Set($0).count < $0.count } == [])
         // A shortcut that embeds another command repeats a word only in its help. Shortcuts are on the first level.
         for path in paths where path.count == 2 && path.last != "help" {
@@ -70,44 +62,19 @@ struct CommandLineTests {
 
     /// The help wraps a longer line, which then cannot be pasted.
     @Test func eachExampleFitsItsLine() async throws {
-        struct Part: Decodable {
-            var discussion: String?
-            var subcommands: [Part]?
-
-            var examples: [Substring] {
-                let own = (discussion ?? "").split(separator: "\n", omittingEmptySubsequences: false)
-                    .drop { $0 != "Examples:" }.prefix { !$0.isEmpty }
-                return own + (subcommands ?? []).flatMap(\.examples)
-            }
-        }
-        struct Dump: Decodable { var command: Part }
-        let dump = try await holdfast("--experimental-dump-help")
-        let examples = try JSONDecoder().decode(Dump.self, from: Data(dump.output.utf8)).command.examples
+        let examples = try await CommandDescription.holdfast.value.examples
         #expect(examples.count > 100 && examples.filter { $0.count > 78 } == [])
     }
 
     @Test func shellsCompleteWhatTheyCan() async throws {
-        /// A part of ArgumentParser's description of the command line.
-        struct Part: Decodable {
-            struct Completion: Decodable {}
-            struct Argument: Decodable {
-                var valueName: String?
-                var completionKind: Completion?
-            }
-            var commandName: String
-            var arguments: [Argument]?
-            var subcommands: [Part]?
-        }
-        struct Dump: Decodable { var command: Part }
         let known: [String?] = ["file", "dir", "path", "queue", "queues", "state"]
-        func check(_ part: Part) {
+        func check(_ part: CommandDescription) {
             for argument in part.arguments ?? [] where known.contains(argument.valueName) {
                 #expect(argument.completionKind != nil, "\(part.commandName) \(argument.valueName ?? "")")
             }
             part.subcommands?.forEach(check)
         }
-        let dump = try await holdfast("--experimental-dump-help")
-        check(try JSONDecoder().decode(Dump.self, from: Data(dump.output.utf8)).command)
+        check(try await CommandDescription.holdfast.value)
     }
 
     /// Half a line would make the whole file unreadable for servers.
