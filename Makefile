@@ -122,7 +122,7 @@ test-first-steps: setup-test ## `pip install .` on the newest Python, the README
 	@scripts/test-first-steps.sh
 
 .PHONY: test-upgrade
-test-upgrade: setup-test ## follow the upgrade steps from 0.8.0 with its own program, which it builds
+test-upgrade: setup-test ## follow the upgrade steps from 0.9.0 with its own program, which it builds
 	@scripts/build.sh --product holdfast
 	@scripts/test-upgrade.sh
 
@@ -198,7 +198,6 @@ record-release: setup ## record the interface of this commit and a sample of its
 	@HOLDFAST_RECORD_RELEASE="$(or $(RELEASE),$(error name the release: RELEASE=…))" \
 		$(MAKE) --no-print-directory check-released
 	@cp Sources/Hosts/HoldfastCommands/VERSION Tests/Released/Interface/VERSION
-	@echo "$(RELEASE)" >Tests/Released/Interface/SAMPLES
 
 compare-rq: setup-tools ## the same kills and freezes to workers of Python's rq and to ours, in one table
 	@scripts/venv.sh rq

@@ -8,6 +8,7 @@
 #   scripts/test.sh --filter TidyTests   the tests that these arguments choose, as for `swift test`
 #   scripts/test.sh --suite NAME [...]   one suite, for which only the modules that it needs are built (`make test-core`)
 set -euo pipefail
+if [[ "${1:-}" == --help || "${1:-}" == -h ]]; then exec sed -n '2,/^set /s/^# \{0,1\}//p' "$0"; fi
 cd "$(dirname "$0")/.."
 # Tests start Python hundreds of times. It compiles each module once, and keeps the result out of the sources.
 export PYTHONPYCACHEPREFIX="$PWD/.build/pycache" PYTHONDONTWRITEBYTECODE=

@@ -16,7 +16,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from . import lanes, tally
-from .catalog import SHORT_LIST, Suite, newest_release_suite, slow_suites, usual_suites
+from .catalog import SHORT_LIST, Suite, slow_suites, usual_suites
+from .cores import usable_cores
 from .orphans import OUTSIDE_CI, orphans
 
 LOGS: Path = Path(".build/suite-logs")
@@ -45,11 +46,11 @@ def summary(options: argparse.Namespace) -> int:
     return int(options.status) or 1
 
 
-def run(suites: list[Suite], repetition: str, minutes: float = math.inf, lanes_per_core: float = 1) -> int:
+def run(suites: list[Suite], repetition: str, minutes: float = math.inf) -> int:
     began = time.monotonic()
-    width = math.ceil(lanes.usable_cores() * lanes_per_core)
-    print(f"Running {len(suites)} suites, {width} at a time. Their output is in {LOGS}.", flush=True)
-    report = lanes.run(suites, LOGS, width, began + minutes * 60)
+    cores = usable_cores()
+    print(f"Running {len(suites)} suites on {cores} cores. Their output is in {LOGS}.", flush=True)
+    report = lanes.run(suites, LOGS, cores, began + minutes * 60)
     if report.unfinished:
         print(f"\nThese had not ended after {minutes:g} minutes:", *report.unfinished, sep="\n  ")
     if report.failed:
@@ -58,7 +59,7 @@ def run(suites: list[Suite], repetition: str, minutes: float = math.inf, lanes_p
     skipped = f" {report.tests.skipped} more were skipped." if report.tests.skipped else ""
     print(
         f"\nTest run with {report.tests.ran} tests in {len(suites)} suites {'passed' if has_passed else 'failed'}",
-        f"after {time.monotonic() - began:.0f} seconds.{skipped}",
+        f"after {time.monotonic() - began:.0f} seconds, with {lanes.cpu_seconds():.0f} seconds of CPU time.{skipped}",
     )
     return 0 if has_passed else 1
 
@@ -72,15 +73,13 @@ def chosen(suites: list[Suite], names: Sequence[str]) -> list[Suite]:
 
 
 def usual(options: argparse.Namespace) -> int:
-    """These suites race no clock, and wait for their servers for 40% of their time."""
-    return run(chosen(usual_suites(options.program), options.names), "scripts/test.sh --usual", lanes_per_core=1.5)
+    return run(chosen(usual_suites(options.program), options.names), "scripts/test.sh --usual")
 
 
 def short(options: argparse.Namespace) -> int:
     suites = slow_suites(options.program)
-    # The chaos tests judge our lock too, and CI has no time for both.
-    alone = [suite for suite in suites if suite.lane == "alone" and suite.name != "verify-holdfast"]
-    return run([*alone, newest_release_suite(), *chosen(suites, SHORT_LIST)], "scripts/test.sh --slow", options.minutes)
+    alone = [suite for suite in suites if suite.lane == "alone"]
+    return run([*alone, *chosen(suites, SHORT_LIST)], "scripts/test.sh --slow", options.minutes)
 
 
 def slow(options: argparse.Namespace) -> int:

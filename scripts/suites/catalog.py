@@ -1,6 +1,7 @@
 """The suites of each tier. They are found in the tree, so a new one needs no entry here."""
 
 import json
+import re
 import subprocess
 from collections import Counter, defaultdict
 from dataclasses import dataclass
@@ -12,11 +13,16 @@ PYTHON_TESTS: Path = Path("clients/python/tests")
 PYTHON_PARTS: int = 6
 """Each part of the usual Python tests starts its own servers, and short parts keep all lanes busy."""
 
-SHORT_LIST: tuple[str, ...] = ("tests/frameworks/test_do", "LuaTests.")
-"""CI runs the slow suites whose names contain one of these, the tests that run alone, and `newest_release_suite`."""
+USUAL_PART_SIZE: int = 80
+PART_SIZES: dict[str, int] = {"ReleasedTests": 3, "HoldfastCommandsTests": 25, "HoldfastLocksTests": 50}
+"""These modules have longer tests, which read all releases, start programs, or wait for leases."""
 
-NEWEST_SAMPLES: Path = Path("Tests/Released/Interface/SAMPLES")
-"""`make record-release` writes the name of the release's folder here."""
+RELEASED: str = "tests/frameworks/test_released*.py"
+HALF_OF_SAMPLES: str = "python-one-server or python-partitions or python-embedded or encrypted"
+"""Two processes share each release's samples evenly, so a further release adds half as much time."""
+
+SHORT_LIST: tuple[str, ...] = (RELEASED, "tests/frameworks/test_do", "LuaTests.")
+"""CI runs the slow suites whose names contain one of these, and those that run alone."""
 
 SIMULATE: list[str] = ["scripts/simulate.sh", "--built", "--jobs", "1"]
 
@@ -30,27 +36,49 @@ class Suite:
     """Whether it fails unless its output has a summary with at least one test."""
 
 
-def usual_suites(program: str) -> list[Suite]:
-    """The suites of `make test`. Large ones come first, so that no lane works alone for long at the end."""
+def swift_parts(tests: list[str], size: int) -> list[list[str]]:
+    """Groups the types of a module's tests into parts of about `size` tests. A type's tests may share servers."""
+    parts: list[list[str]] = []
+    room = 0
+    for name, count in Counter(re.split(r"[/(]", test)[0] for test in tests).items():
+        if room <= 0:
+            parts.append([])
+            room = size
+        parts[-1].append(name)
+        room -= count
+    return parts
+
+
+def swift_suites(program: str) -> list[Suite]:
+    """The Swift tests of `make test`. A process runs its tests one after the other, so large modules get several."""
     tests = list_tests(program)
     tagged = find_tagged(tests)
     prefixes = tuple(one.prefix for one in tagged)
-    modules = Counter(test.partition(".")[0] for test in tests if not test.startswith(prefixes))
-    # These have few tests, but each one starts programs, or reads all releases.
-    modules["HoldfastCommandsTests"] = len(tests) + 1
-    modules["ReleasedTests"] = len(tests)
     skipped = f"^({'|'.join(one.pattern for one in tagged)})"
-    swift = [
-        Suite(module, swift_tests(program, "--filter", f"^{module}\\.", "--skip", skipped), needs_tests=True)
-        for module, _ in modules.most_common()
-    ]
+    modules: dict[str, list[str]] = defaultdict(list)
+    for test in sorted(tests):
+        if not test.startswith(prefixes):
+            modules[test.partition(".")[0]].append(test)
+    suites: list[Suite] = []
+    for module in sorted(modules, key=lambda name: (name not in PART_SIZES, -len(modules[name]))):
+        parts = swift_parts(modules[module], PART_SIZES.get(module, USUAL_PART_SIZE))
+        for number, types in enumerate(parts, 1):
+            command = swift_tests(program, "--filter", f"^({'|'.join(map(re.escape, types))})[/(]", "--skip", skipped)
+            suites.append(Suite(f"{module}-{number}" if len(parts) > 1 else module, command, "patient", True))
+    return suites
+
+
+def usual_suites(program: str) -> list[Suite]:
+    """The suites of `make test`. Long ones come first, so that none works alone at the end."""
     files = [str(path.resolve()) for path in sorted(PYTHON_TESTS.glob("test_*.py"))]
+    core = ["scripts/python-tests.sh", "--core"]
     python = [
-        Suite(f"python-{part + 1}", ["scripts/python-tests.sh", "--core", *files[part::PYTHON_PARTS]], needs_tests=True)
+        Suite(f"python-{part + 1}", [*core, *files[part::PYTHON_PARTS]], "patient", needs_tests=True)
         for part in range(PYTHON_PARTS)
     ]
-    models = Suite("models", ["env", "JOBS=1", "docs/model/run.sh", "--short"])
-    return [swift[0], models, *python, Suite("simulation", [*SIMULATE, "--seeds", "5", "--twice"]), *swift[1:]]
+    models = Suite("models", ["env", "JOBS=1", "docs/model/run.sh", "--short"], "patient")
+    simulation = Suite("simulation", [*SIMULATE, "--seeds", "5", "--twice"], "patient")
+    return [*python, simulation, models, *swift_suites(program)]
 
 
 def tagged_suites(program: str) -> list[Suite]:
@@ -61,27 +89,19 @@ def tagged_suites(program: str) -> list[Suite]:
 
 
 def python_suites() -> list[Suite]:
-    """The import of the frameworks takes seconds, so their files share a process if their names begin alike.
-
-    Those of the releases take minutes each, so they are spread over the lanes.
-    """
-    groups: dict[str, list[Path]] = defaultdict(list)
+    """The import of the frameworks takes seconds, so their files share a process if their names begin alike."""
+    groups: dict[str, list[str]] = defaultdict(list)
     for path in sorted(PYTHON_TESTS.rglob("test_*.py")):
         stem = path.name.removeprefix("test_")
-        letters = "" if "frameworks" not in path.parts else stem[:10] if stem.startswith("released") else stem[:2]
-        groups[f"{path.parent.relative_to(PYTHON_TESTS.parent)}/test_{letters}*.py"].append(path)
-    return [
-        Suite(name, ["scripts/python-tests.sh", "--slow", *(str(path.resolve()) for path in paths)], "heavy")
-        for name, paths in groups.items()
+        letters = "" if "frameworks" not in path.parts else "released" if stem.startswith("released") else stem[:2]
+        groups[f"{path.parent.relative_to(PYTHON_TESTS.parent)}/test_{letters}*.py"].append(str(path.resolve()))
+    slow = ["scripts/python-tests.sh", "--slow"]
+    released = groups.pop(RELEASED)
+    halves = [
+        Suite(f"{RELEASED}-{number}", [*slow, *released, "-k", words], "heavy", needs_tests=True)
+        for number, words in enumerate([f"not ({HALF_OF_SAMPLES})", HALF_OF_SAMPLES], 1)
     ]
-
-
-def newest_release_suite() -> Suite:
-    """Each release adds over a minute of Python's samples, so CI opens only those of the newest."""
-    name = "tests/frameworks/test_released"
-    files = [str(path.resolve()) for path in sorted(PYTHON_TESTS.parent.glob(f"{name}_*.py"))]
-    command = ["scripts/python-tests.sh", "--slow", *files, "-k", NEWEST_SAMPLES.read_text().strip()]
-    return Suite(name, command, "heavy", needs_tests=True)
+    return [*halves, *(Suite(name, [*slow, *paths], "heavy") for name, paths in groups.items())]
 
 
 def simulation_suites(program: str) -> list[Suite]:

@@ -3,20 +3,22 @@
 import math
 import os
 import re
-import signal
+import resource
 import subprocess
+import sys
 import time
 from collections import deque
-from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from . import tally
 from .catalog import Suite
+from .cores import IdleGauge
 
-CLEANUP_SECONDS: int = 30
 LONGEST_SECONDS: int = 30 * 60
-CPU_QUOTA: Path = Path("/sys/fs/cgroup/cpu.max")
+MOST_PER_CORE: int = 4
+"""Suites that wait may all wake at once, and their tests have time limits."""
+REAPER: Path = Path(__file__).with_name("reaper.py")
 
 
 @dataclass
@@ -27,13 +29,10 @@ class Report:
     tests: tally.Tally = field(default_factory=tally.Tally)
 
 
-def usable_cores() -> int:
-    """A container may see all cores of its host, and have a quota of a few."""
-    cores = len(os.sched_getaffinity(0))
-    with suppress(OSError, ValueError):
-        quota, period = map(int, CPU_QUOTA.read_text().split())
-        cores = min(cores, math.ceil(quota / period))
-    return cores
+def cpu_seconds() -> float:
+    """The CPU time of all suites that have ended, with that of their servers."""
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return usage.ru_utime + usage.ru_stime
 
 
 class RunningSuite:
@@ -41,19 +40,24 @@ class RunningSuite:
         self.suite: Suite = suite
         self.log: Path = logs / (re.sub(r"[^\w.]+", "-", suite.name) + ".log")
         self.began: float = time.monotonic()
-        command = ["nice", "-n", "4" if suite.lane == "heavy" else "0", *suite.command]
+        self.cpu_seconds: float = 0
+        self.is_overdue: bool = False
+        command = [sys.executable, "-IS", str(REAPER), str(os.getpid())]
+        command += ["nice", "-n", "4" if suite.lane == "heavy" else "0", *suite.command]
         with self.log.open("w") as log:
             self.process: subprocess.Popen[bytes] = subprocess.Popen(
                 command, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT, process_group=0
             )
 
-    @property
-    def is_overdue(self) -> bool:
-        return time.monotonic() - self.began > LONGEST_SECONDS
-
-    def send(self, number: signal.Signals) -> None:
-        with suppress(ProcessLookupError):
-            os.killpg(self.process.pid, number)
+    def has_ended(self) -> bool:
+        """Cuts the suite off when it is overdue."""
+        before = cpu_seconds()
+        if not self.is_overdue and time.monotonic() - self.began > LONGEST_SECONDS:
+            self.is_overdue = True
+            self.process.terminate()
+        status = self.process.poll()
+        self.cpu_seconds = cpu_seconds() - before
+        return status is not None
 
     def conclude(self, report: Report, total: int) -> None:
         output = self.log.read_text(errors="replace")
@@ -66,45 +70,43 @@ class RunningSuite:
         if not has_passed:
             print("\n".join(tally.swift_issues(output)) or output)
         progress = f"[{len(report.passed) + len(report.failed):3}/{total}]"
-        seconds = time.monotonic() - self.began
+        times = f"{time.monotonic() - self.began:5.0f} s, {self.cpu_seconds:3.0f} s of CPU"
         name = self.suite.name if tests == tally.Tally() else f"{self.suite.name} ({tests})"
-        print(f"{progress} {'passed' if has_passed else 'FAILED'} {seconds:5.0f} s  {name}", flush=True)
+        print(f"{progress} {'passed' if has_passed else 'FAILED'} {times}  {name}", flush=True)
 
 
-def stop(running: list[RunningSuite]) -> None:
-    """Gives the suites time to stop their servers."""
-    for one in running:
-        one.send(signal.SIGTERM)
-    deadline = time.monotonic() + CLEANUP_SECONDS
-    for one in running:
-        with suppress(subprocess.TimeoutExpired):
-            one.process.wait(deadline - time.monotonic())
-        one.send(signal.SIGKILL)
-        one.process.wait()
+def may_start(suite: Suite, running: list[RunningSuite], cores: int, gauge: IdleGauge) -> bool:
+    if not running:
+        return True
+    if "alone" in [suite.lane, *(one.suite.lane for one in running)]:
+        return False
+    if len(running) < cores:
+        return True
+    # Slow suites may race the clock, so only patient ones share a core.
+    is_patient = suite.lane == "patient" and all(one.suite.lane == "patient" for one in running)
+    return is_patient and len(running) < cores * MOST_PER_CORE and gauge.has_room()
 
 
-def may_start(suite: Suite, running: list[RunningSuite], width: int) -> bool:
-    lanes = [suite.lane, *(one.suite.lane for one in running)]
-    return len(lanes) <= (1 if "alone" in lanes else width)
-
-
-def run(suites: list[Suite], logs: Path, width: int, deadline: float = math.inf) -> Report:
+def run(suites: list[Suite], logs: Path, cores: int, deadline: float = math.inf) -> Report:
     """A suite that has not ended at the deadline, a monotonic time, is unfinished. One that hangs fails."""
     logs.mkdir(parents=True, exist_ok=True)
     report = Report()
     waiting = deque(sorted(suites, key=lambda suite: suite.lane != "alone"))
     running: list[RunningSuite] = []
+    gauge = IdleGauge()
     try:
         while (waiting or running) and time.monotonic() < deadline:
-            while waiting and may_start(waiting[0], running, width):
+            while waiting and may_start(waiting[0], running, cores, gauge):
                 running.append(RunningSuite(waiting.popleft(), logs))
             time.sleep(0.1)
-            stop([one for one in running if one.is_overdue])
-            for one in [one for one in running if one.process.poll() is not None]:
+            for one in [one for one in running if one.has_ended()]:
                 running.remove(one)
                 one.conclude(report, len(suites))
     finally:
-        stop(running)
+        for one in running:
+            one.process.terminate()
+        for one in running:
+            one.process.wait()
     for one in running:
         print(f"\n{one.suite.name} was cut off here:\n{one.log.read_text(errors='replace')[-1000:]}")
     report.unfinished = [one.suite.name for one in running] + [suite.name for suite in waiting]

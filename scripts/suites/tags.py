@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal, cast
 
-Lane = Literal["alone", "slow", "heavy"]
+Lane = Literal["alone", "slow", "heavy", "patient"]
+"""The first three are the tags. A patient suite races no clock, as all those of `make test`."""
 TAGGED: re.Pattern[str] = re.compile(r"[(\s]\.lane\(\.([^)]*)\).*?\b(struct|class|func) (\w+)", re.DOTALL)
 
 

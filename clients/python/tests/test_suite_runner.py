@@ -1,14 +1,18 @@
 """scripts/suites, which decides what CI runs."""
 
+import os
+import re
+import signal
+import subprocess
 import sys
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from support import state
+from support import eventually, state
 
 sys.path.append(str(ROOT := Path(__file__).parents[3]))
-from scripts.suites import catalog, lanes, orphans, tally  # noqa: E402
+from scripts.suites import catalog, cores, lanes, orphans, tally  # noqa: E402
 
 pytestmark = pytest.mark.skipif(sys.version_info < (3, 11), reason="the scripts use Debian's Python")
 
@@ -19,7 +23,9 @@ def shell(name, line, **options):
 
 def test_each_file_of_the_package_is_in_one_slow_suite(monkeypatch):
     monkeypatch.chdir(ROOT)
-    files = [Path(word) for suite in catalog.python_suites() for word in suite.command[2:]]
+    one_half, other_half, *others = catalog.python_suites()
+    assert one_half.command == [*other_half.command[:-1], f"not ({other_half.command[-1]})"]
+    files = [Path(word) for suite in [one_half, *others] for word in suite.command if word.endswith(".py")]
     assert sorted(files) == sorted(Path(__file__).resolve().parent.rglob("test_*.py"))
 
 
@@ -33,12 +39,55 @@ def test_nothing_runs_beside_a_suite_that_races_real_time(tmp_path):
     assert events.read_text().split()[:4] == list("bbdd")
 
 
-@pytest.mark.parametrize(("quota", "cores"), [("max 100000", 16), ("150000 100000", 2), ("10000 100000", 1)])
-def test_the_quota_of_a_container_limits_the_lanes(quota, cores, tmp_path, monkeypatch):
+@pytest.mark.parametrize(("quota", "usable"), [("max 100000", 16), ("150000 100000", 2), ("10000 100000", 1)])
+def test_the_quota_of_a_container_limits_the_lanes(quota, usable, tmp_path, monkeypatch):
     (tmp_path / "cpu.max").write_text(quota)
-    monkeypatch.setattr(lanes, "CPU_QUOTA", tmp_path / "cpu.max")
-    monkeypatch.setattr(lanes.os, "sched_getaffinity", lambda _: range(16))
-    assert lanes.usable_cores() == cores
+    monkeypatch.setattr(cores, "CPU_QUOTA", tmp_path / "cpu.max")
+    monkeypatch.setattr(cores.os, "sched_getaffinity", lambda _: range(16))
+    assert cores.usable_cores() == usable
+
+
+def test_only_idle_time_of_our_own_cores_makes_room(tmp_path, monkeypatch):
+    def has_room(seconds, ours, foreign):
+        clock.monotonic = lambda: seconds
+        times.write_text(f"cpu 0 0 0 {ours + foreign} 0\ncpu0 0 0 0 {foreign} 0\ncpu1 0 0 0 {ours} 0\nintr 7\n")
+        return gauge.has_room()
+
+    (times := tmp_path / "stat").write_text("cpu1 0 0 0 0 0")
+    monkeypatch.setattr(cores, "CPU_TIMES", times)
+    monkeypatch.setattr(cores, "time", clock := SimpleNamespace(monotonic=lambda: 0))
+    monkeypatch.setattr(cores.os, "sched_getaffinity", lambda _: [1])
+    gauge = cores.IdleGauge()
+    samples = [(1, 5, 100), (2, 105, 100), (2, 105, 100), (3, 110, 200)]
+    assert [has_room(*sample) for sample in samples] == [False, True, False, False]
+
+
+@pytest.mark.parametrize(
+    ("lane", "running", "is_idle", "starts"),
+    [
+        ("patient", ["patient"], False, True),
+        ("patient", ["patient"] * 2, False, False),
+        ("patient", ["patient"] * 7, True, True),
+        ("patient", ["patient"] * 8, True, False),
+        ("patient", ["patient", "slow"], True, False),
+        ("slow", ["patient"] * 2, True, False),
+        ("patient", ["alone"], True, False),
+    ],
+)
+def test_only_patient_suites_share_two_cores_and_only_while_these_idle(lane, running, is_idle, starts):
+    others = [SimpleNamespace(suite=shell("", "", lane=one)) for one in running]
+    assert lanes.may_start(shell("", "", lane=lane), others, 2, SimpleNamespace(has_room=lambda: is_idle)) == starts
+
+
+def test_each_swift_test_is_in_one_part(monkeypatch):
+    tests = [f"M.Suite{number // 7}/test{number}(_:)" for number in range(200)]
+    tests += ["M.Suite1/Inner/a()", "M.free()", "M.free2(_:)", "MN.Suite1/a()"]
+    monkeypatch.setattr(catalog, "list_tests", lambda _: tests)
+    monkeypatch.setattr(catalog, "find_tagged", lambda _: [])
+    suites = catalog.swift_suites("tests")
+    filters = [suite.command[suite.command.index("--filter") + 1] for suite in suites]
+    assert [suite.name for suite in suites] == ["M-1", "M-2", "M-3", "MN"]
+    assert sorted(test for one in filters for test in tests if re.match(one, test)) == sorted(tests)
 
 
 def test_tests_are_counted_and_a_suite_without_any_fails(tmp_path):
@@ -66,6 +115,42 @@ def test_the_deadline_ends_the_running_suites_and_names_all_that_are_left(tmp_pa
     report = lanes.run([shell(name, f"echo $$ >>{pids}; exec sleep 600") for name in "abcdef"], tmp_path, 4, 4)
     assert report == lanes.Report(unfinished=list("abcdef"))
     assert [state(pid) for pid in pids.read_text().split()] == ["X"] * 4
+
+
+def with_server(pids, then):
+    """A suite whose server has a session of its own, has lost its parent, and ignores SIGTERM."""
+    return f"""(setsid sh -c 'trap "" TERM; echo $$ >{pids}; exec sleep 600' &)
+        until [ -s {pids} ]; do sleep 0.01; done; {then}"""
+
+
+@pytest.mark.parametrize("end", ["true", "kill -9 $$"])
+def test_no_server_outlives_its_suite(end, tmp_path):
+    lanes.run([shell("suite", with_server(tmp_path / "pid", end))], tmp_path, 1)
+    assert state(int((tmp_path / "pid").read_text())) == "X"
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
+def test_no_server_outlives_the_runner(number, tmp_path):
+    line = with_server(tmp_path / "pid", f"touch {tmp_path}/ready; sleep 600")
+    code = f"""from scripts.suites.lanes import *
+run([Suite("suite", ["sh", "-c", {line!r}])], Path({str(tmp_path)!r}), 1)"""
+    with subprocess.Popen([sys.executable, "-c", code], cwd=ROOT, stderr=subprocess.DEVNULL) as runner:
+        eventually((tmp_path / "ready").exists)
+        runner.send_signal(number)
+    eventually(lambda: state(int((tmp_path / "pid").read_text())) == "X")
+
+
+def test_a_suite_that_does_not_end_when_it_is_told_to_is_killed(tmp_path):
+    line = with_server(tmp_path / "pid", 'trap "" TERM; kill $PPID; sleep 600')
+    code = f"""from scripts.suites import reaper
+reaper.CLEANUP_SECONDS = 1
+print(reaper.main("{os.getpid()}", "sh", "-c", {line!r}))"""
+    assert subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True) == "137\n"
+    assert state(int((tmp_path / "pid").read_text())) == "X"
+
+
+def test_the_script_explains_itself():
+    assert "scripts/test.sh --slow" in subprocess.check_output([ROOT / "scripts/test.sh", "--help"], text=True)
 
 
 def test_a_suite_that_hangs_fails(tmp_path, monkeypatch):
