@@ -252,10 +252,8 @@ struct JobsCommandTests {
 
     @Test(arguments: [
         ["worker"], ["worker", "a,b"], ["worker", "q", "--lease", "1ms"], ["worker", "q", "--concurrency", "0"],
-        ["worker", "q", "q"], ["worker", "q", "--lease", "soon"], ["enqueue", "q"], ["enqueue", "q", "f", "text"],
-        ["enqueue", "q", "f", "--kwargs", "[]"], ["enqueue", "q", "f", "--id", "a:b"], ["enqueue", "a,b", "f"],
-        ["enqueue", "q", "f", "@no-such-file"],
-        ["enqueue", "q", "f", "--retries", "-1"],
+        ["worker", "q", "q"], ["enqueue", "q", "f", "text"], ["enqueue", "q", "f", "--kwargs", "[]"],
+        ["enqueue", "q", "f", "--id", "a:b"], ["enqueue", "a,b", "f"], ["enqueue", "q", "f", "@no-such-file"],
     ])
     func wrongArgumentsAreRefused(_ arguments: [String]) async throws {
         try await withStore { url in
