@@ -26,7 +26,7 @@ for check in -disable-llvm-verify -sil-verify-none -disable-experimental-parser-
 done
 # Test targets keep their index; Package.swift says why.
 export HOLDFAST_TEST_INDEX="$built/index/store"
-if command -v ld.lld >/dev/null || [[ -x "$(dirname "$(realpath "$(command -v "$swift")")")/ld.lld" ]]; then
+if [[ -x /usr/bin/ld.lld || -x "$(dirname "$(realpath "$(command -v "$swift")")")/ld.lld" ]]; then
     flags+=(-Xswiftc -use-ld=lld)
 fi
 # The first build of each product compiles each module in one piece, which is quicker. Later builds compile file by

@@ -48,5 +48,6 @@ output="$(mktemp)"
 trap 'rm -f "$output"' EXIT
 status=0
 # The program is called by itself, because only one `swift test` at a time may use a build directory.
-"$tests" --testing-library swift-testing --no-parallel "$@" 2>&1 | tee "$output" || status=$?
+python3 scripts/suites/reaper.py $$ "$tests" --testing-library swift-testing --no-parallel "$@" </dev/null 2>&1 |
+    tee "$output" || status=$?
 python3 -m scripts.suites summary "$output" "$status"

@@ -37,7 +37,7 @@ def kill_descendants() -> None:
 
 def wait_for(suite: int, signals: set[signal.Signals]) -> int:
     while (number := signal.sigwait(signals)) != signal.SIGALRM:
-        if number == signal.SIGTERM:
+        if number != signal.SIGCHLD:
             os.killpg(suite, signal.SIGTERM)
             signal.alarm(CLEANUP_SECONDS)
         while (ended := os.waitpid(-1, os.WNOHANG))[0]:
@@ -47,7 +47,7 @@ def wait_for(suite: int, signals: set[signal.Signals]) -> int:
 
 
 def main(runner: str, *command: str) -> int:
-    signals = {signal.SIGTERM, signal.SIGALRM, signal.SIGCHLD}
+    signals = {signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGALRM, signal.SIGCHLD}
     signal.pthread_sigmask(signal.SIG_BLOCK, signals)
     libc = ctypes.CDLL(None, use_errno=True)
     for option, value in (PR_SET_CHILD_SUBREAPER, 1), (PR_SET_PDEATHSIG, signal.SIGTERM):
