@@ -20,16 +20,15 @@ alone() {
     fi
 }
 
-# Runs a command and ends it if it hangs.
+# Runs a command, and ends it if the battery has taken ten minutes.
 bounded() {
-    local status=0 start=$SECONDS
-    timeout --foreground --kill-after=30 600 "$@" || status=$?
+    local status=0
+    timeout --foreground --kill-after=30 $((SECONDS < 600 ? 600 - SECONDS : 1)) "$@" || status=$?
     if ((status == 124 || status == 137)); then
         echo "chaos.sh: the battery had not ended after 600 s, and was ended" >&2
         exit 1
     fi
-    echo "chaos.sh: the battery took $((SECONDS - start)) s"
-    exit "$status"
+    return "$status"
 }
 
 # Runs SEEDS seeds of a scenario that mostly waits, JOBS of them side by side. Each has a process of its own, so that
@@ -58,9 +57,13 @@ side_by_side() { # scenario, options …
 case "$battery" in
     smoke)
         # Locks, jobs and runs, briefly, and those of their mutants that are found almost at once.
-        bounded "$holdfast" chaos run chaos/counter.yml chaos/readers.yml chaos/jobs.yml chaos/agents.yml \
-            chaos/takeover.yml --seconds 8 --hunt fence-off --hunt counted-out --hunt key-off --hunt two-step-claim \
-            --hunt silence-counts-as-death --report "$report" "$@"
+        bounded "$holdfast" chaos run chaos/{counter,readers,jobs,takeover}.yml --seconds 8 --hunt fence-off \
+            --hunt counted-out --hunt key-off --hunt two-step-claim --hunt silence-counts-as-death \
+            --report "$report/locks-and-jobs" "$@"
+        # A short run pauses only one holder of an account, and a stale write needs a rival for that very account.
+        bounded "$holdfast" chaos run chaos/agents.yml --seconds 8 --seeds 3 --hunt fence-off --hunt key-off \
+            --report "$report/agents" "$@"
+        echo "chaos.sh: the battery took $SECONDS s"
         ;;
     maintenance) side_by_side chaos/maintenance.yml --quiet "$@" ;;
     full) alone "$holdfast" chaos run chaos/*.yml --seeds 2 --mutants --report "$report" "$@" ;;
