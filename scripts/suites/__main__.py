@@ -13,6 +13,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from . import lanes, tally
@@ -48,6 +49,8 @@ def summary(options: argparse.Namespace) -> int:
 
 def run(suites: list[Suite], repetition: str, minutes: float = math.inf) -> int:
     began = time.monotonic()
+    # The build has counted too, because this process has replaced the script that ran it.
+    cpu_before = lanes.cpu_seconds()
     cores = usable_cores()
     print(f"Running {len(suites)} suites on {cores} cores. Their output is in {LOGS}.", flush=True)
     report = lanes.run(suites, LOGS, cores, began + minutes * 60)
@@ -56,10 +59,11 @@ def run(suites: list[Suite], repetition: str, minutes: float = math.inf) -> int:
     if report.failed:
         print(f"\nTo repeat what has failed: {repetition} {shlex.join(report.failed)}")
     has_passed = len(report.passed) == len(suites)
+    cpu = lanes.cpu_seconds() - cpu_before
     skipped = f" {report.tests.skipped} more were skipped." if report.tests.skipped else ""
     print(
         f"\nTest run with {report.tests.ran} tests in {len(suites)} suites {'passed' if has_passed else 'failed'}",
-        f"after {time.monotonic() - began:.0f} seconds, with {lanes.cpu_seconds():.0f} seconds of CPU time.{skipped}",
+        f"after {time.monotonic() - began:.0f} seconds, with {cpu:.0f} seconds of CPU time.{skipped}",
     )
     return 0 if has_passed else 1
 
@@ -79,7 +83,8 @@ def usual(options: argparse.Namespace) -> int:
 def short(options: argparse.Namespace) -> int:
     suites = slow_suites(options.program)
     alone = [suite for suite in suites if suite.lane == "alone"]
-    return run([*alone, *chosen(suites, SHORT_LIST)], "scripts/test.sh --slow", options.minutes)
+    patient = [replace(suite, lane="patient") for suite in chosen(suites, SHORT_LIST)]
+    return run([*alone, *patient], "scripts/test.sh --slow", options.minutes)
 
 
 def slow(options: argparse.Namespace) -> int:

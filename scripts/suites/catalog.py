@@ -21,8 +21,8 @@ RELEASED: str = "tests/frameworks/test_released*.py"
 HALF_OF_SAMPLES: str = "python-one-server or python-partitions or python-embedded or encrypted"
 """Two processes share each release's samples evenly, so a further release adds half as much time."""
 
-SHORT_LIST: tuple[str, ...] = (RELEASED, "tests/frameworks/test_do", "LuaTests.")
-"""CI runs the slow suites whose names contain one of these, and those that run alone."""
+SHORT_LIST: tuple[str, ...] = (RELEASED, "first-steps", "tests/frameworks/test_do", "LuaTests.")
+"""CI runs the suites that run alone, and those whose names contain one of these. These must bear a busy machine."""
 
 SIMULATE: list[str] = ["scripts/simulate.sh", "--built", "--jobs", "1"]
 
@@ -54,7 +54,6 @@ def swift_suites(program: str) -> list[Suite]:
     tests = list_tests(program)
     tagged = find_tagged(tests)
     prefixes = tuple(one.prefix for one in tagged)
-    skipped = f"^({'|'.join(one.pattern for one in tagged)})"
     modules: dict[str, list[str]] = defaultdict(list)
     for test in sorted(tests):
         if not test.startswith(prefixes):
@@ -63,7 +62,11 @@ def swift_suites(program: str) -> list[Suite]:
     for module in sorted(modules, key=lambda name: (name not in PART_SIZES, -len(modules[name]))):
         parts = swift_parts(modules[module], PART_SIZES.get(module, USUAL_PART_SIZE))
         for number, types in enumerate(parts, 1):
-            command = swift_tests(program, "--filter", f"^({'|'.join(map(re.escape, types))})[/(]", "--skip", skipped)
+            # The program tries each expression on every test's id, so they are kept short.
+            names = "|".join(name.partition(".")[2] for name in types)
+            command = swift_tests(program, "--filter", f"^{module}\\.({names})[/(]")
+            if slow := [one.pattern for one in tagged if one.prefix.partition("/")[0] in types]:
+                command += ["--skip", f"^({'|'.join(slow)})"]
             suites.append(Suite(f"{module}-{number}" if len(parts) > 1 else module, command, "patient", True))
     return suites
 
@@ -117,6 +120,7 @@ def simulation_suites(program: str) -> list[Suite]:
 def slow_suites(program: str) -> list[Suite]:
     holdfast = str(Path(program).with_name("holdfast"))
     return [
+        Suite("first-steps", ["scripts/test-first-steps.sh", "--short"], needs_tests=True),
         *python_suites(),
         Suite("tests/alone", ["scripts/python-tests.sh", "--alone"], "alone", needs_tests=True),
         Suite("chaos-smoke", ["scripts/chaos.sh", "smoke", "--quiet"], "alone"),

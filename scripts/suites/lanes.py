@@ -30,7 +30,7 @@ class Report:
 
 
 def cpu_seconds() -> float:
-    """The CPU time of all suites that have ended, with that of their servers."""
+    """The CPU time of all children that have ended. That of a suite includes its servers."""
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     return usage.ru_utime + usage.ru_stime
 
