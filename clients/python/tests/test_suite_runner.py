@@ -149,6 +149,19 @@ print(reaper.main("{os.getpid()}", "sh", "-c", {line!r}))"""
     assert state(int((tmp_path / "pid").read_text())) == "X"
 
 
+def test_swiftpm_gets_the_same_variables_from_make_and_from_pip(tmp_path):
+    def received(**variables):
+        variables = os.environ | variables | {"SWIFT": str(swift)}
+        return sorted(subprocess.check_output([ROOT / "scripts/swift-build.sh"], env=variables, text=True).split("\n"))
+
+    (swift := tmp_path / "swift").write_text("#!/bin/sh\nexec env\n")
+    swift.chmod(0o755)
+    from_pip = received(PATH=f"/pip-build-env/bin:{os.environ['PATH']}", PYTHONPATH="/pip-build-env", VIRTUAL_ENV="/v")
+    assert from_pip == received(MAKELEVEL="1")
+    read = re.findall(r'environment\["(\w+)"\]', (ROOT / "Package.swift").read_text())
+    assert read and {f"{name}=1" for name in read} <= set(received(**dict.fromkeys(read, "1")))
+
+
 def test_the_script_explains_itself():
     assert "scripts/test.sh --slow" in subprocess.check_output([ROOT / "scripts/test.sh", "--help"], text=True)
 
