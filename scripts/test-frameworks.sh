@@ -75,7 +75,7 @@ fi
 # The short form leaves out the versions between.
 [[ -z "$covered" ]] || exit "$status"
 minor() { sed -nE 's/^openai-agents==0\.([0-9]+).*/\1/p' <<<"$1"; }
-published="$(python3 -m pip index versions openai-agents)"
+published="$("$directory/oldest/bin/python" -m pip index versions openai-agents)"
 for ((between = $(minor "$oldest") + 1; between < $(minor "$newest"); between++)); do
     version="openai-agents==0.$between.*"
     if grep -qE "[ ,]0\.$between\." <<<"$published"; then
