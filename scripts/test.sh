@@ -19,8 +19,6 @@ tests="$(scripts/swift-build.sh --show-bin-path)/holdfastPackageTests.xctest"
 case "${1:-}" in
     "" | --usual)
         make --no-print-directory --jobs=3 test-programs test-packages test-python-packages
-        # The programs that tests start would give a lock node half a second, which a busy machine can outlast.
-        export HOLDFAST_NODE_TIMEOUT=5s
         # A suite whose tests are all left out by name would still start the servers of its traits.
         unset HOLDFAST_SLOW_TESTS
         exec python3 -m scripts.suites usual "$tests" "${@:2}"

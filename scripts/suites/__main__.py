@@ -83,10 +83,7 @@ def usual(options: argparse.Namespace) -> int:
 def short(options: argparse.Namespace) -> int:
     suites = slow_suites(options.program)
     alone = [suite for suite in suites if suite.lane == "alone"]
-    patient = [
-        replace(suite, lane="patient", command=["env", "HOLDFAST_NODE_TIMEOUT=5s", *suite.command])
-        for suite in chosen(suites, SHORT_LIST)
-    ]
+    patient = [replace(suite, lane="patient") for suite in chosen(suites, SHORT_LIST)]
     return run([*alone, *patient], "scripts/test.sh --slow", options.minutes)
 
 

@@ -43,6 +43,9 @@ class RunningSuite:
         self.cpu_seconds: float = 0
         self.is_overdue: bool = False
         command = [sys.executable, "-IS", str(REAPER), str(os.getpid())]
+        if suite.lane == "patient":
+            # The programs that tests start would give a lock node half a second, which a busy machine can outlast.
+            command += ["env", "HOLDFAST_NODE_TIMEOUT=5s"]
         command += ["nice", "-n", "4" if suite.lane == "heavy" else "0", *suite.command]
         with self.log.open("w") as log:
             self.process: subprocess.Popen[bytes] = subprocess.Popen(
